@@ -26,6 +26,11 @@ import vmft.mail.GuestCommand;
 /**
  * Runs {@link RelayedCommand relayed commands} in the process of a host, with the code that they
  * would run themselves.
+ *
+ * <p>The host runs {@code status}, {@code ps} and {@code logs} for a command with the same user,
+ * code and folders, and passes on the requests of {@code exec}. If the host ends, or is silent for
+ * 2 s, the command does the work itself. So does a command with {@code --certs}, {@code
+ * --insecure}, {@code --follow} or {@code VMFT_DEBUG=1}.
  */
 final class HostedCommands implements RelayServer.Handler, AutoCloseable {
   /** They need the caller's folder or terminal, or last longer than a host may. */

@@ -17,6 +17,9 @@ import java.util.regex.Pattern;
  * <p>A name without a hash has no key. Anyone may use it, so only tests and tools create one.
  *
  * <p>Equality and text ignore the key, which must never be shown or stored.
+ *
+ * <p>The hash is SHA-256, cut to 16 bytes. The name ends with the first 80 bits of a fourth hash,
+ * in base 32.
  */
 public final class MachineId {
   public static final int KEY_BYTES = 16;

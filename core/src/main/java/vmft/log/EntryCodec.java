@@ -16,7 +16,34 @@ import vmft.log.LogEntry.OutputKind;
  * </pre>
  *
  * Clock reads store the difference to the block's previous clock read. A typical entry takes 5
- * bytes. {@code docs/WIRE.md} lists the payloads.
+ * bytes.
+ *
+ * <p>A varint has seven bits per byte, lowest first; the top bit marks a continuation. The first
+ * entry of a block counts from 0. Other numbers are big-endian. The types, by their code:
+ *
+ * <ul>
+ *   <li>1, timer expired: no payload.
+ *   <li>2, clock read: a zigzag varint, in ticks of 100 ns.
+ *   <li>3, read of the {@code seed} CSR: 16 bits.
+ *   <li>4, console input: 1 byte.
+ *   <li>5, Ethernet frame received: varint length (at most 65,550), frame. Flag 1 marks a joined
+ *       frame, whose payload starts with a further varint: the TCP data in each of its frames.
+ *   <li>6, random bytes: varint length (at most 65,536), bytes.
+ *   <li>7, control: no payload. Flags: 0 power-off, 1 reset, 2 checkpoint, 3 next hart, 4 step.
+ *   <li>8, output produced: varint length, CRC32C of the output (4 bytes). Flags: 0 frame, 1
+ *       console, 2 disk, 3 large frame.
+ *   <li>9, state digest: 16 bytes. Flag 1 if it includes memory.
+ *   <li>10, powered off: no payload.
+ *   <li>11, disk data read: varints for request, offset and length (at most 32,768), then the
+ *       bytes.
+ *   <li>12, disk data left out: the same varints, then the CRC32C of the bytes (4 bytes).
+ *   <li>13, disk request done: varint request. Flags: 0 I/O error, 1 done.
+ *   <li>14, edit by a debugger, only in traces: a varint for the address, the hart or the count of
+ *       the stop; varint length (at most 4096); bytes, or the hart's state as in a snapshot. Flags:
+ *       0 RAM, 1 a hart, 2 a stop.
+ *   <li>15, wall clock set, only if {@code Welcome} says that the backup knows it: nanoseconds
+ *       since 1970 at guest time 0 (8 bytes).
+ * </ul>
  */
 public final class EntryCodec {
   /** Longest Ethernet frame virtio-net can carry: 64 KiB plus headers. */

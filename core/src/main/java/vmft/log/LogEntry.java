@@ -16,6 +16,25 @@ import vmft.core.Checksum;
  * <p>Events and answers cover every source of non-determinism. A new device must add its own here.
  *
  * <p>Entries are immutable. Arrays are not copied, so do not modify them after construction.
+ *
+ * <p>To add an entry:
+ *
+ * <ul>
+ *   <li>Add a record here: an {@code Event} if the machine takes it between two instructions, an
+ *       {@code Answer} if an instruction consumes it.
+ *   <li>Give it a code in {@code EntryType}, encode it in {@code EntryEncoder} and decode it in
+ *       {@code EntryDecoder}. Never reuse a code. All 15 codes are taken, so share one, and tell
+ *       the entries apart by their flags.
+ *   <li>An event: let it wait in {@code InputQueue}, record it in {@code Recorder.takeEvent}, and
+ *       apply it in {@code Machine.apply}. {@code Replayer} needs no change.
+ *   <li>An answer: add a kind to the engine's {@code Answers}, and pass it on in {@code isAnswer},
+ *       {@code Recorder.entryOf}, {@code Replayer.offer} and the engines ({@code CpuEngine}, {@code
+ *       AnswerQueue}, {@code LoggedAnswers}, {@code answers.c}).
+ *   <li>Show it in {@code TraceDump}, and name it in the help of {@code TraceCommand}. Test the
+ *       codec ({@code RandomEntries}), and replay a guest that uses the entry.
+ *   <li>List it in {@code EntryCodec} and docs/MACHINE.md, and follow "Change what a guest can
+ *       notice" in CONTRIBUTING.md.
+ * </ul>
  */
 public sealed interface LogEntry {
   /** Instructions the guest had executed when the entry took effect. Never decreases in a log. */

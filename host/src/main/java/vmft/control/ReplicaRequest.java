@@ -16,6 +16,33 @@ import vmft.json.Json;
  * Between hosts it travels as an order: a question, which everyone with a certificate may ask, and
  * which therefore contains the key of the machine.
  *
+ * <p>In an order, KEY is that key in hexadecimal, and the argument is in Base64:
+ *
+ * <ul>
+ *   <li>{@code order KIND KEY}, with FAILOVER, UNPROTECT, REPROTECT, DROP_BACKUP or LOOK, and
+ *       {@code order DISMISS KEY ID}: the replica carries the order out, and answers with its
+ *       report.
+ *   <li>{@code order SNAPSHOT KEY GUEST}: the answer is a snapshot file.
+ *   <li>{@code order MAIL KEY REQUEST}: a live replica returns the guest's answer.
+ *   <li>{@code order STOCK KEY FILE}: {@code busy}, or {@code done} once the host has the file.
+ *       FILE is JSON with {@code sha256}, {@code bytes} and {@code from}, where to ask for it.
+ *   <li>{@code NAME order FILES KEY REQUEST}, to {@code vmft host} at the port {@code files} of its
+ *       record: a list of the machine's files, one of them, or the chunks of its volume that
+ *       differ. {@code CopyServer} and {@code VolumeDelta} define the request, which is JSON.
+ *   <li>{@code order VOLUME KEY QUESTION}, to a replica with a volume, or after NAME to {@code vmft
+ *       host}: checksums, the blocks that differ, raw blocks for a repair, or a step of a scrub.
+ *       {@code CopySource} defines the answers.
+ * </ul>
+ *
+ * <p>On its own host, a replica listens on a Unix socket in {@code /tmp/vmft-USER}. A command sends
+ * one line, and gets one. REQUEST and ANSWER are in Base64:
+ *
+ * <pre>
+ *   {"kind":KIND}                    the report; its "obstacle" says why the request has failed
+ *   {"kind":"SNAPSHOT","file":PATH}  the report, once the file is written; also with SUSPEND
+ *   {"mail":REQUEST}                 {"mail":ANSWER}, or {"obstacle":TEXT}
+ * </pre>
+ *
  * @param argument see {@link Kind}; null if the kind has none
  */
 public record ReplicaRequest(Kind kind, String argument) {

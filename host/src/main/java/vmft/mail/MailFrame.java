@@ -7,7 +7,7 @@ import java.util.Optional;
 import vmft.packet.EthernetFrame;
 
 /**
- * One frame to or from the mailbox; see docs/WIRE.md.
+ * One frame to or from the mailbox; see {@link vmft.mail}.
  *
  * @param id pairs an answer with its request; {@link #REPORT} for a report
  * @param more whether the message continues in the next frame

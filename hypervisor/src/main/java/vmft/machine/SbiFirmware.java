@@ -12,6 +12,17 @@ import vmft.log.LogEntry.OutputKind;
 /**
  * The firmware of a kernel in supervisor mode (RISC-V Supervisor Binary Interface specification,
  * version 3.0). It has no state of its own, so both replicas compute the same answers.
+ *
+ * <p>A call retires like any other instruction. The guest {@code sbi} checks the extensions:
+ *
+ * <ul>
+ *   <li>BASE, with the implementation ID 0x766d6674; TIME, IPI and RFENCE; all calls of SBI 0.1.
+ *   <li>HSM: start, stop, status, and only retentive suspend. The last running hart cannot be
+ *       stopped.
+ *   <li>SRST: shutdown, cold and warm reboot.
+ *   <li>DBCN: write, read and write byte, with up to 4096 bytes per call.
+ *   <li>FWFT: only PTE_AD_HW_UPDATING, with {@code --cpu full}. Features cannot be locked.
+ * </ul>
  */
 final class SbiFirmware {
   // Extensions

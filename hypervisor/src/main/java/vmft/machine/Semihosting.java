@@ -14,6 +14,10 @@ import vmft.log.LogEntry.OutputKind;
 /**
  * Lets a test program print text and exit with a code, by Arm's semihosting as RISC-V has adopted
  * it. The guest reaches no file of the host. Each answer is a function of the machine's state.
+ *
+ * <p>Only {@code :tt} opens, and reading it gives the end of input. SYS_CLOCK and SYS_ELAPSED count
+ * an instruction as a nanosecond. The command line is the boot arguments. Calls that would need the
+ * host fail.
  */
 final class Semihosting {
   private static final int OPEN = 0x01;

@@ -28,6 +28,21 @@ import vmft.store.LogRecord.VolumeSince;
  * <p>{@code synced} says how much of the file was durable when the record was written. The body is
  * compressed if it is shorter than {@code size}. The checksum covers what follows it, the salt of
  * the file and the offset of the record.
+ *
+ * <p>Numbers are big-endian. The magic is 0xd5 and "log", the checksum is CRC32C, and the
+ * compression zstd. The kinds, and their bodies:
+ *
+ * <ul>
+ *   <li>0, header: JSON with {@code format}, {@code vmft}, {@code replay} (versions of board and
+ *       engine) and {@code previousBytes} (where the log ends in the file before).
+ *   <li>1, entries: number (4), replay horizon (8), guest time (8), wall clock in ms (8), packed
+ *       entries.
+ *   <li>2, overwritten: checkpoint (8), offset (8), length (4), and what the volume had there at
+ *       that checkpoint; nothing for zeros.
+ *   <li>3, volume since: the checkpoint (8) since which the records of kind 2 are complete; 2^63 -
+ *       1 for none.
+ *   <li>4, continued: empty; the next file exists.
+ * </ul>
  */
 final class RecordCodec {
   static final byte[] MAGIC = {(byte) 0xd5, 'l', 'o', 'g'};

@@ -16,7 +16,14 @@ import vmft.snapshot.Checkpoint;
 
 /**
  * What precedes the parts in a snapshot file, and in a checkpoint of a store: magic number, format
- * version, then these fields in JSON. {@code docs/SNAPSHOTS.md} describes the format.
+ * version, then these fields in JSON. {@link vmft.snapshot} describes the parts.
+ *
+ * <pre>
+ *   "vmftsnap" (8) | format version (4) | length of the JSON (4) | its CRC32C (4) | JSON | parts
+ * </pre>
+ *
+ * <p>Readers ignore unknown fields, so a new one needs no new version unless older releases must
+ * refuse the file. Old files lack it, so {@code isComplete} must not require it.
  *
  * @param id distinguishes the snapshot from all others. In a store it is the name of the file.
  * @param guestFiles where the writer found the guest

@@ -38,6 +38,9 @@ import vmft.trace.TraceReader;
  *
  * Each checkpoint consists of a head and the parts of a snapshot. The first snapshot is complete,
  * and the others have what has changed since the one before.
+ *
+ * <p>The head has the position of the next log entry, the instruction count, the guest's time in
+ * ticks of 100 ns, the number of console bytes taken (8 bytes each), and the CRC32C of these (4).
  */
 public final class TraceCheckpoints {
   private static final byte[] MAGIC = "vmftchkp".getBytes(US_ASCII);

@@ -15,6 +15,24 @@ import vmft.log.MalformedDataException;
  *   question: 0 | 1 | 8 (1 byte) | subject in UTF-8
  *   answer:   0 | 2 | 1 if it is the last part, else 0 | data
  * </pre>
+ *
+ * <p>Any host that could join may ask a replica on the port of its logging channel. A connection
+ * may carry one question after another; replicas up to the fourth preview close it at the second.
+ * The subjects:
+ *
+ * <ul>
+ *   <li>{@code status}: what {@code vmft status --json} shows.
+ *   <li>{@code change}: the same, as soon as the machine is not protected, or after a second. A
+ *       replica serves four hosts at a time.
+ *   <li>{@code offer}, to a live replica: JSON with {@code machine} (as in {@code Hello}, without
+ *       its key), {@code guestFiles} (as in a trace's header), {@code services} (addresses of
+ *       {@code disk} and {@code network}, or the name of a {@code bridge}) and {@code arbiter}.
+ *   <li>The SHA-256 of a file, in hexadecimal: that kernel, initial file system, firmware, device
+ *       tree, container disk or disk image.
+ *   <li>{@code findings}, to {@code vmft host}: its latest findings of damage, a line of JSON for
+ *       each.
+ *   <li>{@code order ...}: see {@code vmft.control.ReplicaRequest}.
+ * </ul>
  */
 final class QuestionCodec {
   /** The protocol version that introduced questions. All releases since can ask each other. */
@@ -24,7 +42,10 @@ final class QuestionCodec {
   private static final int ANSWER = 2;
   private static final int HEADER_BYTES = 3;
 
-  /** An order to take a snapshot names the guest's files. Releases up to de3c8ab0 accept 100. */
+  /**
+   * An order to take a snapshot names the guest's files. Releases up to the third preview accept
+   * 100.
+   */
   private static final int MAX_SUBJECT_BYTES = 32_000;
 
   private QuestionCodec() {}

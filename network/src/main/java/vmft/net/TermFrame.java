@@ -17,6 +17,12 @@ import vmft.packet.MacAddress;
  *
  * <p>It is an Ethernet frame of an experimental type, to an address that bridges never forward
  * (IEEE 802.1Q, table 8-1). Other switches therefore ignore it.
+ *
+ * <p>The address is 01:80:c2:00:00:0e, and the type 0x88b5. The payload is big-endian:
+ *
+ * <pre>
+ *   "vmFT" | number (8) | length of the name (2) | name in UTF-8 | key (16)
+ * </pre>
  */
 public final class TermFrame {
   /** Bounds what a switch must remember. */

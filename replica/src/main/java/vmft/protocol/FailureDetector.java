@@ -9,6 +9,10 @@ import vmft.protocol.ProtocolSettings.Silence;
  * Suspects the other replica when one of its signals is missing for too long. Each signal counts
  * separately: a host can hang in such a way that its heartbeats continue and its log does not
  * (paper §2.3). Suspicion proves nothing; the arbiter decides.
+ *
+ * <p>A message on the logging channel counts as a heartbeat too, so heartbeats that get lost in a
+ * flood of datagrams cause no takeover. Neither replica waits for the other before it sends a
+ * heartbeat, so the limit does not depend on the round trip.
  */
 final class FailureDetector {
   /** What a live replica sends regularly. */

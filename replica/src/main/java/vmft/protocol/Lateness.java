@@ -7,6 +7,10 @@ import vmft.log.LogPosition;
  * Judges whether one backup holds clients up. A second is bad if the backup was late for a fifth of
  * it. A second in which the primary stood still itself does not count, so hosts that are equally
  * busy blame nobody. Times are monotonic nanoseconds.
+ *
+ * <p>A backup is late while an output has waited 200 ms for it beyond the round trip, while its
+ * heartbeat is 100 ms overdue, or while its lag takes half of the guest's CPU. It is slow if 15 of
+ * the last 20 counted seconds were bad.
  */
 final class Lateness {
   /** A healthy host is no later with a heartbeat or a turn. */

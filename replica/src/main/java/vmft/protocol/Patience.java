@@ -13,6 +13,11 @@ import vmft.protocol.ProtocolSettings.Silence;
  * does not cause a takeover each time, and a real failure does not delay the next takeover.
  *
  * <p>Times are monotonic nanoseconds.
+ *
+ * <p>With the default limit, the replicas of {@code vmft host} send a heartbeat every 125 ms
+ * instead of every 25 ms. The additional 100 ms say nothing about the hosts, so they are subtracted
+ * from each silence before it raises the limit. While the guest is idle, an empty batch and an
+ * acknowledgement accompany only every third or fourth heartbeat.
  */
 final class Patience {
   /** On a host that gets busy, each silence may be a few times longer than those before. */

@@ -13,6 +13,12 @@ import vmft.core.Sha256;
  * <p>Two different blocks get the same checksum under at most one of 2^61 keys. No guest learns the
  * key or a checksum, so it cannot choose blocks that collide. SHA-256 would need no key, but takes
  * longer than the rest of a request on processors without instructions for it.
+ *
+ * <p>A checksum has 16 bytes. Each word of the block (8 bytes, little-endian) is added to a word of
+ * the pad, modulo 2^64. Pairs of those sums are multiplied as signed numbers, and the products are
+ * added, modulo 2^128. The value of a block of zeros is subtracted. The lowest bit instead marks a
+ * checksum as unproven, and is 0 in summaries and their input. The pad is SHA-256 of the key and a
+ * counter (4 bytes) from 0. Both copies of a volume have the same random key.
  */
 final class BlockHash {
   private static final VarHandle WORDS =

@@ -37,7 +37,7 @@ public sealed interface Mount {
    * @param source absolute; a missing one is an empty folder
    * @param written the source as messages name it
    * @param place its path below {@code files/} on the volume. It is the same on every host
-   * @param overlay the name under which release 8ae2b1e2 has kept the changes to it
+   * @param overlay the name under which the fourth preview has kept the changes to it
    */
   record Bind(
       String target, Path source, String written, String place, String overlay, boolean readOnly)

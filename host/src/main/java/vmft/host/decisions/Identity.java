@@ -7,6 +7,10 @@ import vmft.tas.Reached;
 /**
  * Whether a process runs on its host, or on a clone of it. Both have the same certificate and
  * files, so the other hosts decide: the host is the computer that they reach at its address.
+ *
+ * <p>{@code vmft host} asks again every 30 s, and stops acting only if the others reach another
+ * computer. One that has met the real host does not ask to be added at a new address until it
+ * restarts.
  */
 public enum Identity {
   /** No other host has answered yet. Every process starts here. */

@@ -19,6 +19,11 @@ import vmft.replica.ReplicaStatus;
  * then does the old replica leave. The same replaces a slow backup. Both backups then run side by
  * side for some seconds, and the newcomer stays only if it is prompt.
  *
+ * <p>A replica also leaves without a replacement in these cases: no waiting {@code up} joins a
+ * machine that is not detached within 5 s; the host shuts down while the old backup could not take
+ * over anyway; or a host's name and address are longer than 48 characters each, so that a claim has
+ * no room for a second backup.
+ *
  * @param machine as last read
  * @param live what its live replica has just said; for {@link #whileStaying}, the own replica
  * @param sought for how long a further backup has been asked for in this term, while none was

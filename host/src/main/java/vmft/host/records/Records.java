@@ -52,6 +52,32 @@ import vmft.tls.Hosts.Host;
  * </pre>
  *
  * <p>Each key ends with a hash, as the name of every machine does, so only the hosts can write it.
+ *
+ * <p>CHECKSUM is the CRC32C of the host's name. A text is a word, then {@code ;name=value} for each
+ * field. Empty fields are left out, and unknown ones are ignored. A copy is {@code HOST/ID}. A
+ * {@code life} is a random id that tells a machine from a removed one of the same name.
+ *
+ * <pre>
+ *   word                    fields
+ *   a replica's id          booted, host, copies, store, heir; then a blank and its address
+ *   new                     version, by, copies
+ *   saved                   replica, host, copies, store
+ *   off                     copies
+ *   backup                  host, at, copy, store, id
+ *   vacancy                 none; it holds until 15 s after its last repetition
+ *   copy                    copy, life
+ *   kept, lapsed, unusable  store (HOST/ID), why
+ *   progress                copy, life, has and reached (each TERM:COUNT), term, ended
+ *   fork                    left (a volume or a store), from (TERM:COUNT)
+ *   running, stopped,       detached, replacing, backups, blueprint (a digest)
+ *     removed
+ *   host                    votes, witness, draining, free (MiB), gateway, aside, arbiter, files,
+ *                           clone, addresses; disk (mount point) with its state, room (MiB) and
+ *                           found (the last damage, in ms since 1970)
+ *   links                   unreached, strays; each has up to 12 checksums of names
+ * </pre>
+ *
+ * <p>A part of a blueprint has up to 250 characters.
  */
 public final class Records {
   /** Every key of a machine or a host. */

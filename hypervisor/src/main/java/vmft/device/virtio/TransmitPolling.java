@@ -11,6 +11,8 @@ import vmft.device.StateWriter;
  *
  * <p>The first frame never waits, and no frame waits for a guest that is idle. Polls depend only on
  * the guest, so both replicas produce the same outputs at the same counts.
+ *
+ * <p>A machine from an earlier release polls only after its guest has reset the card.
  */
 final class TransmitPolling {
   /** Instructions between two polls: some tenths of a millisecond, or ten answers of Redis. */

@@ -18,6 +18,10 @@ import vmft.engine.GuestMemory;
  *
  * <p>If a queue is malformed, the device sets {@code DEVICE_NEEDS_RESET}, raises the configuration
  * interrupt and stops working until the driver resets it (§2.1.2). The operator learns why.
+ *
+ * <p>A device does a few MiB of work at one stop and postpones the rest, so a guest cannot keep its
+ * replica busy. Image disks postpone everything until the host has read the data. Postponed work
+ * follows after all events of a count, before the next instruction.
  */
 public abstract class VirtioDevice implements Device {
   // Registers

@@ -14,6 +14,18 @@ import vmft.packet.TcpFrame;
 /**
  * A network card (§5.1) with one queue pair and a link that is always up. It computes checksums for
  * the guest, and exchanges up to 64 KiB of a TCP stream with it at once.
+ *
+ * <p>It drops these frames, and the live replica prints the reason (event FRAME_DROPPED):
+ *
+ * <ul>
+ *   <li>To the guest: a frame that is larger than a receive buffer. With MRG_RXBUF, it waits up to
+ *       a second for more buffers, unless the queue is full.
+ *   <li>From the guest: a frame of less than 14 or more than 65,535 bytes, or one whose header asks
+ *       for an offload that does not fit it.
+ *   <li>From the guest: a large frame that would become more than about 14,000 segments, or whose
+ *       IPv6 routing header is not of type 0, 2 or 4. VLAN tags, IP options and other headers with
+ *       options are fine.
+ * </ul>
  */
 public final class VirtioNet extends VirtioStream {
   private static final long FEATURE_CHECKSUM = 1L;

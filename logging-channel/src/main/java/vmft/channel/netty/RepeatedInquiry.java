@@ -30,7 +30,7 @@ public final class RepeatedInquiry implements LogChannel.Listener {
   /** A new connection shows whether the replica still accepts one, and has a valid certificate. */
   private static final Duration MAX_AGE = Duration.ofMinutes(1);
 
-  /** Replicas of 8ae2b1e2 answer one question, and log a warning about the second. */
+  /** Replicas of the fourth preview answer one question, and log a warning about the second. */
   private static final Duration NOT_KEPT = Duration.ofMinutes(10);
 
   /**

@@ -12,7 +12,19 @@ import vmft.net.Flow;
 import vmft.net.GatewayPort;
 import vmft.packet.Ipv4Address;
 
-/** Translates between the addresses that the host sees and those that the guest sees. */
+/**
+ * Translates between the addresses that the host sees and those that the guest sees.
+ *
+ * <p>The guest sees a client's own address and port, with these exceptions:
+ *
+ * <ul>
+ *   <li>A client on the host's loopback appears as 10.0.2.2.
+ *   <li>A client with IPv6 appears as a hash of its address, in 248.0.0.0/6.
+ *   <li>A client at 10.0.2.0, .2, .3, .15 or .255 appears as 240.0.2.N. The guest reaches such a
+ *       server there, too.
+ *   <li>A client whose port another connection to the guest uses gets another port.
+ * </ul>
+ */
 final class Addresses {
   /** 240.0.0.0/4 is reserved, so no real client has such an address. */
   private static final int IPV4_ALIASES = 240 << 24;

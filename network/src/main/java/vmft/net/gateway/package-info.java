@@ -11,5 +11,20 @@
  *
  * <p>{@link vmft.net.gateway.GatewayUplink} is the way in. All other classes are confined to its
  * thread, unless they say otherwise.
+ *
+ * <p>Timeouts and limits that clients can notice:
+ *
+ * <ul>
+ *   <li>The gateway waits for a paused guest for up to a day, and repeats its last segments as soon
+ *       as there is a new primary. A new connection waits for 127 s, as long as Linux tries to
+ *       connect.
+ *   <li>A host that has not heard the guest yet resets new connections at once, from 3 s after it
+ *       has opened the port. Connections to a stopped machine are reset after 2 s.
+ *   <li>A replica notices a silent gateway about 2 s after it has sent a frame there, and after up
+ *       to 8 s if it sends none.
+ *   <li>The guest's own UDP sockets get answers from their last 1,024 peers.
+ *   <li>The name server asks the host's servers in turn, for 1 s each. Names without a dot are
+ *       tried in the host's search domains.
+ * </ul>
  */
 package vmft.net.gateway;

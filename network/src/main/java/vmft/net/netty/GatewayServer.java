@@ -30,6 +30,18 @@ import vmft.tls.TlsSettings;
  *
  * <p>While the host does not publish the machine's ports, it answers each probe with the reason.
  * Public methods are thread-safe.
+ *
+ * <p>Each Ethernet frame follows its length (4 bytes, big-endian). Four frames have a special
+ * meaning:
+ *
+ * <ul>
+ *   <li>The replica's first one is a term frame with number 1. Any other ends the connection.
+ *   <li>A refusal has the type 0x88b6, and a reason of at most 300 characters in UTF-8.
+ *   <li>A gateway takes a frame to 52:55:0a:00:02:03 only if its connection passes through this
+ *       host.
+ *   <li>A TCP segment that acknowledges the number before a SYN says that another host has a
+ *       connection with these ports. The gateway then tries another port.
+ * </ul>
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 public final class GatewayServer implements AutoCloseable {

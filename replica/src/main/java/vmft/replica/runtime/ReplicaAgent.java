@@ -25,6 +25,10 @@ import vmft.replica.ReplicaStatus;
  *
  * <p>{@link #deposit}, {@link #deliver} and {@link #status} are for any thread. A deposit stops a
  * running guest within microseconds.
+ *
+ * <p>While the replica's thread sleeps, the channel's thread handles batches and acknowledgements
+ * itself, which saves a wake-up. For the same reason, the replica's thread encrypts and writes
+ * small batches and frames itself, if the socket has room.
  */
 final class ReplicaAgent implements AutoCloseable {
   /** Something that arrived for the replica; called between two of its turns. */

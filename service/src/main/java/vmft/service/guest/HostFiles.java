@@ -67,7 +67,7 @@ final class HostFiles {
     return Shell.call("import", arguments.toArray());
   }
 
-  /** The mounts that contain this one, the outermost first. Release 8ae2b1e2 used its overlay. */
+  /** The mounts that contain this one, the outermost first. The fourth preview used its overlay. */
   private List<Bind> around(Bind bind) {
     return binds.stream()
         .filter(it -> isInside(bind.source(), it.source()))

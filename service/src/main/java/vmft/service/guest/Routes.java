@@ -16,6 +16,13 @@ import vmft.service.Service;
 /**
  * The network between the services of a Compose file. Each has a cable to the machine, which
  * routes.
+ *
+ * <p>The services use 10.0.3.1 to 10.0.3.17, or their {@code ipv4_address}. If the machine's own
+ * network overlaps 10.0.3.0/24, they use 172.31.3.1 and up. A client that has one of these numbered
+ * addresses appears in 198.18.3.0/24.
+ *
+ * <p>The machine forgets a silent connection after 90 days, a half-closed one after 5 days (10
+ * minutes if its FIN came twice), and a UDP client after 10 minutes.
  */
 record Routes(Application application) {
   private static final String IPV6_NETWORK = "fd76:6d66:7403::";

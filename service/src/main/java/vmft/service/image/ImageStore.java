@@ -38,7 +38,7 @@ public record ImageStore(Path folder, Path work, Progress progress) {
   private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
   /**
-   * @param processor null in records of release 8ae2b1e2
+   * @param processor null in records of the fourth preview
    * @param missing the instructions that its image for riscv64 needs in vain; mostly null
    */
   private record Known(JsonNode config, List<String> layers, Processor processor, String missing) {}

@@ -13,6 +13,17 @@ import vmft.nbd.wire.NbdError;
  * The decisions of the client, without sockets, threads or clocks: what to send and repeat, what an
  * answer means, when to give up a connection. Times are in {@link System#nanoTime}. Only {@link
  * #state} and {@link #info} may be called from other threads.
+ *
+ * <p>A request is answered by the storage or not at all:
+ *
+ * <ul>
+ *   <li>After a lost connection, the client reconnects after 0 ms, 20 ms and so on, up to 1 s, and
+ *       repeats all unanswered requests in order. It also reconnects if the server is silent for 30
+ *       s while requests are pending.
+ *   <li>It stops permanently if the disk is owned in a later term.
+ *   <li>It refuses to continue if the export has changed its size or lost a feature.
+ *   <li>For a server without TRIM or WRITE_ZEROES, it skips TRIM, and writes zeros as data.
+ * </ul>
  */
 public final class ClientCore {
   /** Number of timeouts after which a request is overdue although others are answered. */

@@ -8,6 +8,8 @@ import java.util.concurrent.TimeUnit;
  * Lengthens the election timeout while one Raft term follows another. On overloaded hosts, a new
  * leader would otherwise lose its followers before they have heard from it, again and again. A
  * single election changes nothing. Thread-safe.
+ *
+ * <p>From the second election within 15 s on, each one doubles the timeout, up to 4.8 s.
  */
 final class ElectionBackoff {
   private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(15);

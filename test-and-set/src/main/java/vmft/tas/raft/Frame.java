@@ -16,6 +16,26 @@ import java.util.UUID;
  * frame:  length of the rest u32 | id u32 | code u8 | Raft group, 16 bytes | body
  * </pre>
  *
+ * <p>The same port carries the gRPC of Apache Ratis. With TLS, a client offers {@link #PROTOCOL}
+ * and {@code h2} (ALPN), and the server looks for the first name. A malformed frame ends the
+ * connection, and so does a 65th unanswered request. A server declines codes that it does not know,
+ * and requests for another group, except GROUP, CALL_BACK, IDENTIFY and EXAMINE.
+ *
+ * <ul>
+ *   <li>GROUP ignores its body; a {@link LinkProbe} sends 2 KiB.
+ *   <li>ROLL_CALL has the Raft term i64, the committed index i64, then the machines whose claims
+ *       were repeated. A follower in that term that has that entry answers: with the byte 1 if it
+ *       needs no heartbeats for 8 s, else with nothing.
+ *   <li>The leader answers WATCH with 1 as soon as the range has a new claim, or with 0 after the
+ *       time.
+ *   <li>EXAMINE has the JSON of {@code Examiner.Question}, and its answer that of {@code
+ *       HostReport}.
+ * </ul>
+ *
+ * <p>A server of the fourth preview or earlier greets with the SETTINGS of HTTP/2 instead; see
+ * {@link OldServers}. Every server accepts commands through gRPC, so clients of those releases keep
+ * working.
+ *
  * @param id chosen by the client. Answers repeat it, and arrive in any order.
  * @param code a {@link Kind} in a request, a {@link Status} in an answer
  * @param group that the client means, or that the server is in; {@link #NO_GROUP} for none

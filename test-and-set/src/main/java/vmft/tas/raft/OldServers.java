@@ -17,8 +17,9 @@ import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tls.TlsSettings;
 
 /**
- * Asks servers of 8ae2b1e2 and earlier through the client of Ratis, during an upgrade. See {@link
- * Servers} for the methods. Their signatures name nothing of Ratis, so that callers do not load it.
+ * Asks servers of the fourth preview and earlier through the client of Ratis, during an upgrade.
+ * See {@link Servers} for the methods. Their signatures name nothing of Ratis, so that callers do
+ * not load it.
  */
 final class OldServers implements AutoCloseable {
   private final ArbiterGroup group;

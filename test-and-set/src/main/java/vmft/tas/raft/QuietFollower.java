@@ -17,6 +17,9 @@ import vmft.tls.TlsSettings;
  * Lets a follower do without the heartbeats of a {@link QuietLeader}. Each {@link RollCall}
  * suspends its election timeout. A client turns to a follower when the leader is late. The follower
  * then asks the leader itself, and stands for election at once if that fails. Thread-safe.
+ *
+ * <p>An answer that takes over 0.3 s counts as a failure. A replica causes this check as soon as
+ * its partner's heartbeat is overdue, so the election overlaps the silence limit.
  */
 final class QuietFollower implements AutoCloseable {
   /**

@@ -46,7 +46,7 @@ final class ServerConnection implements AutoCloseable {
   /** The requests that wait for the greeting, by their ids. Also the lock for writing. */
   private final Map<Integer, byte[]> unsent = new ConcurrentHashMap<>();
 
-  /** The server speaks only gRPC, as those of 8ae2b1e2 and earlier do. */
+  /** The server speaks only gRPC, as those of the fourth preview and earlier do. */
   static final class OldRelease extends IOException {
     private static final long serialVersionUID = 1L;
 

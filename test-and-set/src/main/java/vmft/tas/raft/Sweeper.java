@@ -17,9 +17,9 @@ import vmft.tls.TlsSettings;
  * Frees the {@link vmft.tas.Texts texts} of a cluster that no claim names. {@link #check} runs
  * periodically.
  *
- * <p>Servers of 8ae2b1e2 and earlier skip {@link Command.Free}, and would have less room than the
- * others. So the leader frees nothing until every member has said that it is newer. Each member
- * then takes a snapshot, from which an earlier release would continue.
+ * <p>Servers of the fourth preview and earlier skip {@link Command.Free}, and would have less room
+ * than the others. So the leader frees nothing until every member has said that it is newer. Each
+ * member then takes a snapshot, from which an earlier release would continue.
  */
 final class Sweeper {
   private static final int SWEEPS_PER_GRACE = 2;

@@ -26,7 +26,14 @@ import vmft.tls.Newcomers;
 import vmft.tls.Sockets;
 import vmft.tls.TlsSettings;
 
-/** An NBD server. Public methods must not be called on its own threads. */
+/**
+ * An NBD server. Public methods must not be called on its own threads.
+ *
+ * <p>It admits 64 clients, 32 MiB per request, and 256 requests or 8 MiB in progress per
+ * connection. FLUSH and FUA use fdatasync. The metadata contexts {@code vmft:sha256-0} to {@code
+ * -3} give a digest for each 64 KiB. There are at most 4 frozen views at a time, and each ends with
+ * its connection.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 public final class NbdServer implements AutoCloseable {
   /** Bytes of unsent replies at which a connection stops reading requests. */
