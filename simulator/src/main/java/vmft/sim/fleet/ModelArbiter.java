@@ -310,6 +310,7 @@ final class ModelArbiter {
             writer.after(retryPause(), retry);
             return;
           }
+          writer.wasOvertaken = admitted && !table.admits(write.term(), write.conditions());
           Verdict verdict = admitted ? commit(write, key -> onWon(writer, key)) : Verdict.LOST;
           if (world.random.chance(lostAnswers)) {
             writer.after(retryPause(), retry);

@@ -46,6 +46,9 @@ abstract class Task implements EventLoop, ClusterClient {
   /** Whether the arbiter has received a claim from it. */
   boolean hasClaimed;
 
+  /** Whether the conditions of its last claim have ceased to hold on its way into the log. */
+  boolean wasOvertaken;
+
   Task(World world, Node node) {
     this.world = world;
     this.node = node;

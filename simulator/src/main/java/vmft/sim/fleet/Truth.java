@@ -435,7 +435,9 @@ final class Truth {
       data.removedLives.add(next.blueprint().life());
     }
     if (command.recovers) {
-      checkEndOfRun(command.node, true);
+      if (!world.waives(Waiver.REMOVAL_RACE, command.wasOvertaken)) {
+        checkEndOfRun(command.node, true);
+      }
       data.abandonMemory();
       data.abandonLedger();
       chosen = true;

@@ -139,6 +139,14 @@ class FleetSimulationTest {
   }
 
   @Test
+  void recoverThatRacesWithAStartEndsTheNewReplica() {
+    Report report = run(9000852);
+
+    assertThat(report.violation()).isEmpty();
+    assertThat(report.waivers()).contains(Waiver.REMOVAL_RACE);
+  }
+
+  @Test
   void recordOfADeadBackupAtANewArbiterDoesNotPassToANewMachine() {
     assertThat(FleetSimulation.run(7824001, Focus.FLEET, null).violation()).isEmpty();
   }
