@@ -17,7 +17,7 @@ class BlockHashTest {
 
   private final BlockHash hash = new BlockHash(KEY, BYTES);
 
-  /** The definition in docs/VOLUMES.md. Tables on disks depend on it. */
+  /** The definition in {@link BlockHash}. Tables on disks depend on it. */
   private static BigInteger nh(byte[] block) {
     ByteBuffer words = ByteBuffer.wrap(block).order(ByteOrder.LITTLE_ENDIAN);
     BigInteger sum = BigInteger.ZERO;
