@@ -32,6 +32,8 @@ why() {
     fio) echo "fio: disk load with verification, and disk benchmarks" ;;
     wirefilter) echo "VDE wirefilter: delays the links between the hosts of tools/lab" ;;
     ip) echo "iproute2: connects the hosts of tools/lab" ;;
+    mmdebstrap) echo "mmdebstrap: builds the Debian that the hosts of a test boot" ;;
+    systemd-nspawn) echo "systemd-nspawn: boots those hosts" ;;
     chromedriver) echo "Chromium with its driver: shows the page that vmft draws" ;;
     gdb-multiarch) echo "gdb for other processors: looks into recorded guests" ;;
     postgresql) echo "PostgreSQL: pgbench, and a server for the tests of database clients" ;;
@@ -67,6 +69,7 @@ packages_of() {
     ssh) echo openssh-client ;;
     dtc) echo device-tree-compiler ;;
     ip) echo iproute2 ;;
+    systemd-nspawn) echo systemd-container ;;
     # Chromium depends on some session bus. apt's own choice would bring the system bus, which is a service.
     chromedriver) echo chromium-driver && { command -v dbus-daemon >/dev/null || echo dbus-x11; } ;;
     sqfstar) echo squashfs-tools ;;
@@ -75,7 +78,7 @@ packages_of() {
     mariadb) echo mariadb-client-core ;;
     etcdctl) echo etcd-client ;;
     pika) echo python3-pika ;;
-    buildah | curl | npm | skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
+    buildah | curl | mmdebstrap | npm | skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
     dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | postgresql | shellcheck | asciidoctor | zip) echo "$1" ;;
   esac
 }

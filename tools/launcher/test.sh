@@ -103,7 +103,7 @@ test_one() {
 ensure_test_tools() {
   on_debian || return 0
   ensure passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter ip dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci \
-    docker-registry ssh python3 fakeroot mosquitto_sub
+    docker-registry ssh python3 fakeroot mosquitto_sub mmdebstrap systemd-nspawn
 }
 
 prepare_tests() {

@@ -11,7 +11,7 @@ brings_service() {
 # unpacked_programs NEED: patterns for its programs, relative to the root of the packages.
 unpacked_programs() {
   case $1 in
-    docker-registry) echo usr/bin/docker-registry ;;
+    docker-registry | systemd-nspawn) echo "usr/bin/$1" ;;
     postgresql) echo 'usr/lib/postgresql/*/bin/*' ;;
     e2fsprogs) echo 'sbin/* usr/sbin/*' ;;
   esac
@@ -58,7 +58,7 @@ wrap_programs() (
   local program folder libraries=''
   cd "$2/root" || exit
   shopt -s nullglob
-  for folder in {,usr/}lib/*-linux-gnu*; do
+  for folder in {,usr/}lib/*-linux-gnu*{,/systemd}; do
     libraries+=\$root/$folder:
   done
   for program in $(unpacked_programs "$1"); do

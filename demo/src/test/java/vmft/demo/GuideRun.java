@@ -1,0 +1,71 @@
+package vmft.demo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import vmft.cli.JavaCommand;
+import vmft.core.UserFolders;
+
+/** Types the commands of guides on the hosts of tools/lab, and checks what they print. */
+final class GuideRun {
+  static final String VMFT = Path.of("../vmft").toAbsolutePath().toString();
+  static final Path RESOURCES = Path.of("src/test/resources").toAbsolutePath();
+
+  private final Path folder;
+
+  /** For each line of output. */
+  int patienceSeconds = 240;
+
+  /** What the hosts boot; empty for hosts without systemd. */
+  String systemdRoot = "";
+
+  GuideRun(Path folder) {
+    this.folder = folder;
+  }
+
+  void follow(List<Path> guides) throws Exception {
+    List<String> line =
+        new ArrayList<>(
+            List.of(
+                "env",
+                "PATIENCE=" + patienceSeconds,
+                "SYSTEMD_ROOT=" + systemdRoot,
+                "XDG_CACHE_HOME=" + UserFolders.cache(System.getenv()).getParent(),
+                LabTest.LAB,
+                "up",
+                "--fast",
+                RESOURCES.resolve("follow-guide.sh").toString(),
+                launcher().toString(),
+                Files.createDirectory(folder.resolve("hosts")).toString()));
+    guides.forEach(guide -> line.add(guide.toAbsolutePath().toString()));
+    run(line);
+  }
+
+  void run(List<String> line) throws Exception {
+    Path log = folder.resolve("log");
+    assertThat(LabTest.run(log, line)).as(() -> LabTest.text(log)).isZero();
+  }
+
+  /** Stands for ./vmft, which would build what has changed. */
+  private Path launcher() throws Exception {
+    String command =
+        JavaCommand.of(List.of(), List.of()).stream()
+            .map(word -> "'" + word + "'")
+            .collect(Collectors.joining(" "));
+    Path file =
+        Files.writeString(
+            folder.resolve("vmft"),
+            """
+            #!/bin/sh
+            [ "$1" != image ] || exec '%s' "$@"
+            exec %s "$@"
+            """
+                .formatted(VMFT, command));
+    return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
+  }
+}
