@@ -418,6 +418,8 @@ class LinuxImageTest {
             "umoci",
             "fakeroot",
             "mosquitto_sub",
+            "mmdebstrap",
+            "systemd-nspawn",
             "docker-registry",
             "ssh",
             "python3",
