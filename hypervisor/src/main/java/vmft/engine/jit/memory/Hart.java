@@ -109,7 +109,7 @@ public final class Hart {
   public static final int TRAPS = 1232;
 
   /** The fields that differ between user mode and supervisor mode of one address space. */
-  public static final int[] SELECTION = {CONTEXT, WINDOW, CALLS_TOP, WINDOW_EDGE, JUMPS, TLB};
+  static final int[] SELECTION = {CONTEXT, WINDOW, CALLS_TOP, WINDOW_EDGE, JUMPS, TLB};
 
   /**
    * The {@link #SELECTION} of that one of the two modes which does not run, so that generated code
@@ -245,6 +245,11 @@ public final class Hart {
 
   public void free() {
     memory.free();
+  }
+
+  /** A copy of {@link #SELECTION}. */
+  public static int[] selection() {
+    return SELECTION.clone();
   }
 
   /** Displacement of a field of the hart from rbp. */

@@ -131,8 +131,9 @@ final class SystemStubs {
     x.storeWord(RBP, field(Hart.PRIVILEGE), privilege);
     x.memory(MOV, RCX, RBP, field(Hart.CALLS_TOP));
     x.memory(STORE, RSP, RCX, CallStacks.SAVED_POINTER);
-    for (int i = 0; i < Hart.SELECTION.length; i++) {
-      int selected = field(Hart.SELECTION[i]);
+    int[] selection = Hart.selection();
+    for (int i = 0; i < selection.length; i++) {
+      int selected = field(selection[i]);
       int parked = field(Hart.PARKED + Long.BYTES * i);
       x.memory(MOV, RCX, RBP, selected);
       x.memory(MOV, RDX, RBP, parked);
