@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.host.records.Copies;
 import vmft.host.records.Fork;
+import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Progress;
 import vmft.host.records.ProgressRecord;
@@ -46,6 +47,9 @@ public record Retention(MachineRecord machine, String host) {
     if (isForgotten(recordedTerm)) {
       return Optional.of("the arbiter has forgotten it");
     }
+    if (recordedTerm > UNREPORTED && wasTakenOverByStranger()) {
+      return Optional.of("a replica that was not known as a backup has taken the machine over");
+    }
     return fork()
         .filter(fork -> fork.from().isBehind(left))
         .map(fork -> "it may be newer than the copy from which the machine has started");
@@ -54,6 +58,17 @@ public record Retention(MachineRecord machine, String host) {
   /** Whether this host's files are from a term that the present arbiter has not witnessed. */
   public boolean isForgotten(long recordedTerm) {
     return (machine.term() == 0 ? 0 : rememberedTerm()) < recordedTerm;
+  }
+
+  /**
+   * At a new arbiter, a backup that had been replaced may win first, and answer clients until its
+   * successor wins a later term. Neither has a backup's record there.
+   */
+  private boolean wasTakenOverByStranger() {
+    return machine.lastBackup().isEmpty()
+        && machine.holder() instanceof Holder.Running running
+        && !running.booted()
+        && !running.host().equals(host);
   }
 
   /** The last term of this host's files that the present arbiter has witnessed; 0 for none. */
