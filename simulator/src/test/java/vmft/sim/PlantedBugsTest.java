@@ -16,7 +16,7 @@ class PlantedBugsTest {
   /** Seeds that show the rarer violations; they are tried first. */
   private static final long[] TELLING_SEEDS = {
     229, 243, 121, 108, 57, 8, 20, 146, 46, 136, 195, 303, 54, 122, 288, 210, 105, 21, 130, 254,
-    423, 30, 389, 393, 107
+    423, 30, 389, 393, 107, 600
   };
 
   private static final String EARLY_DISK_WRITE =

@@ -106,7 +106,9 @@ final class Operators {
       upEverywhere(truth);
     }
     for (CommandProcess early : List.copyOf(earlyUps.get(truth))) {
-      if (!early.isAlive() && early.lastWords.contains("type this command on")) {
+      if (!early.isAlive()
+          && (early.lastWords.contains("type this command on")
+              || early.lastWords.contains("so it starts there"))) {
         earlyUps.get(truth).remove(early);
         plainUp(early.node, truth.name);
       }

@@ -147,6 +147,19 @@ class FleetSimulationTest {
   }
 
   @Test
+  void replacedBackupThatWinsFirstAtANewArbiterKeepsWhatItHasConfirmed() {
+    Report report = run(9028814);
+
+    assertThat(report.violation()).isEmpty();
+    assertThat(report.waivers()).contains(Waiver.NEW_ARBITER);
+  }
+
+  @Test
+  void upThatWasSentToTheHostWithTheDiskGivesASecondBackupWhenRepeated() {
+    assertThat(run(9036878).violation()).isEmpty();
+  }
+
+  @Test
   void recordOfADeadBackupAtANewArbiterDoesNotPassToANewMachine() {
     assertThat(FleetSimulation.run(7824001, Focus.FLEET, null).violation()).isEmpty();
   }
