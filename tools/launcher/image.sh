@@ -135,7 +135,7 @@ ensure_guest_for() {
     " bench"*" durable "*) ensure_linux_guest --package redis-server ;;&
     " soak hosts"*" --bank "*) ;;
     " soak blackout "*) ensure_linux_guest --name linux-blackout --package postgresql --package redis-server ;;
-    " soak hosts "* | " soak damage "* | " soak applications "* | " soak upgrade "* | " soak power"*" --postgres "*) ensure_linux_guest --package postgresql ;;
+    " soak hosts "* | " soak backups "* | " soak damage "* | " soak applications "* | " soak upgrade "* | " soak power"*" --postgres "*) ensure_linux_guest --package postgresql ;;
     " soak disk "* | " soak power "* | " soak machines "* | *" --guest"*) ;;
     " soak connections "* | " soak examples "*) ;; # builds its own, maybe with another release
     " soak compilers "*)
