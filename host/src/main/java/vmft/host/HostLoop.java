@@ -226,7 +226,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
       while (true) {
         Fleet fleet = unpublished.take();
         if (registry.hosts().localFolder().isEmpty()) {
-          journal.changesIn(fleet).forEach(notes);
+          journal.changesIn(fleet, System.nanoTime()).forEach(notes);
         }
         leaveLeadIfDue(fleet);
         try {

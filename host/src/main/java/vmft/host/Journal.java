@@ -1,21 +1,37 @@
 package vmft.host;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
+import vmft.host.records.Watch;
 
 /**
  * One line for each change of a machine, from the reads that a host makes anyway. Not thread-safe.
  */
 final class Journal {
-  private Fleet last = Fleet.NONE;
+  /** Each machine as the lines so far describe it. */
+  private final Map<String, MachineRecord> told = new HashMap<>();
 
-  List<String> changesIn(Fleet fleet) {
+  private final Map<String, Watch> watches = new HashMap<>();
+
+  /**
+   * @param nanos the monotonic time of the read
+   */
+  List<String> changesIn(Fleet fleet, long nanos) {
+    told.keySet().retainAll(fleet.machines().keySet());
+    watches.keySet().retainAll(fleet.machines().keySet());
     List<String> lines = new ArrayList<>();
     for (MachineRecord now : fleet.machines().values()) {
-      MachineRecord before = last.machine(now.name());
+      Watch watch = watches.computeIfAbsent(now.name(), name -> new Watch());
+      if (watch.onRead(now, nanos, nanos).state() != now.state()) {
+        continue; // after an outage of the arbiter, every machine looks lost for a moment
+      }
+      MachineRecord before = told.getOrDefault(now.name(), MachineRecord.unknown(now.name()));
+      told.put(now.name(), now);
       if (before.hasReplica()
           && now.hasReplica()
           && !before.holder().replica().equals(now.holder().replica())) {
@@ -31,7 +47,6 @@ final class Journal {
         lines.add("%s %s.".formatted(now.name(), state(now)));
       }
     }
-    last = fleet;
     return lines;
   }
 

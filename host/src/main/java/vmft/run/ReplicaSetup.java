@@ -28,6 +28,9 @@ public record ReplicaSetup(
     Path trace,
     Function<EventSink, ReplicaConsole> console,
     String connectionOptions) {
+  private static final String BY_HOSTS =
+      "a free host joins by itself; ./vmft status says whether there is one";
+
   /** Who reads the events. */
   public enum Audience {
     /** Gets one line for each change of protection. */
@@ -102,7 +105,7 @@ public record ReplicaSetup(
       try (RunningReplica replica = starter.start(with);
           ControlSocket socket = control.serve(replica)) {
         opened.readInto(replica);
-        watch.protectWith(control::protectionCommand);
+        watch.protectWith(audience == Audience.HOST ? () -> BY_HOSTS : control::protectionCommand);
         steps.started(replica, with);
         ReplicaStatus end = watch.awaitEnd(replica);
         ReplicaWatch.reportEnd(
