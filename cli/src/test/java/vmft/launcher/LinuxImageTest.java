@@ -379,6 +379,17 @@ class LinuxImageTest {
     assertThat(lastLine(with)).contains("using the existing linux-redis-server");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"backups", "hosts", "damage"})
+  void soakTestsWithPgbenchNeedTheGuestWithPostgresql(String soak) throws Exception {
+    machine.withAllTools("17.0.1").tool("make", MAKE);
+    Files.createDirectories(guest("linux-postgresql"));
+    Files.writeString(guest("linux-postgresql").resolve("guest.properties"), "inputs=older");
+
+    assertThat(machine.vmftWith(offline(), "soak", soak).err())
+        .contains("using the existing linux-postgresql");
+  }
+
   @Test
   void offlineTestsRunWithoutLinuxGuest() throws Exception {
     withToolsOfTests();
