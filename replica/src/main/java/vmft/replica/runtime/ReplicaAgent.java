@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import vmft.console.ConsoleState;
 import vmft.console.GuestConsole;
+import vmft.protocol.ReplicaState;
 import vmft.replay.ReplayableMachine;
 import vmft.replica.Durability;
 import vmft.replica.Replica;
@@ -43,6 +44,9 @@ final class ReplicaAgent implements AutoCloseable {
   /** Much shorter than the silence after which the other replica suspects this one. */
   private static final long MAX_DRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+  /** A status costs much of a short turn, so a busy primary makes one only this often. */
+  private static final long STATUS_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
   private final ReplayableMachine machine;
   private final GuestConsole console;
   private final Alarm alarm;
@@ -58,7 +62,18 @@ final class ReplicaAgent implements AutoCloseable {
   private Replica replica;
 
   private ConsoleState consoleState = ConsoleState.START;
+
+  /** The last one that the duty cycle has made, and when. */
   private volatile ReplicaStatus status;
+
+  private long statusAt;
+
+  /** That one, or a later one that a reader has made. */
+  private volatile ReplicaStatus latest;
+
+  /** Whether a turn has followed the latest status. */
+  private volatile boolean outdated;
+
   private volatile long protectionChangedAt;
   private volatile boolean closed;
   private volatile boolean sleeping;
@@ -86,7 +101,7 @@ final class ReplicaAgent implements AutoCloseable {
   void drive(Replica first) {
     replica = first;
     protectionChangedAt = System.nanoTime();
-    status = replica.status(protectionChangedAt);
+    publish(replica.status(protectionChangedAt), protectionChangedAt);
   }
 
   /** Starts the duty cycle. Machine and replica belong to its thread from now on. */
@@ -155,9 +170,17 @@ final class ReplicaAgent implements AutoCloseable {
     listeners.add(listener);
   }
 
-  /** A recent status. */
+  /** A recent status. While the replica sleeps, it includes the last turn. */
   ReplicaStatus status() {
-    return status;
+    if (outdated && asleep.tryAcquire()) {
+      try {
+        latest = replica.status(System.nanoTime());
+        outdated = false;
+      } finally {
+        asleep.release();
+      }
+    }
+    return latest;
   }
 
   /** When the machine became protected or lost its protection, in monotonic nanoseconds. */
@@ -218,7 +241,8 @@ final class ReplicaAgent implements AutoCloseable {
     } catch (Throwable e) { // a bug: the process must not continue half alive
       failure = e;
     } finally {
-      status = replica.status(System.nanoTime());
+      long now = System.nanoTime();
+      publish(replica.status(now), now);
       onEnded();
     }
   }
@@ -231,20 +255,13 @@ final class ReplicaAgent implements AutoCloseable {
     long due = replica.turn(System.nanoTime());
     replica = replica.successor();
     long after = System.nanoTime();
-    ReplicaStatus next = replica.status(after);
-    boolean changed =
-        next.state() != status.state()
-            || next.term() != status.term()
-            || next.roster().backups().size() != status.roster().backups().size()
-            || replica.storeStage() != storeStage;
-    if (next.isProtected() != status.isProtected()) {
-      onProtectionChanged(next, after);
-      changed = true;
-    }
-    status = next;
-    storeStage = replica.storeStage();
-    if (changed) {
-      listeners.forEach(Runnable::run);
+    if (status.state() == ReplicaState.PRIMARY
+        && replica.state() == ReplicaState.PRIMARY
+        && replica.storeStage() == storeStage
+        && after - statusAt < STATUS_NANOS) {
+      outdated = true; // the next heartbeat causes a turn, at the latest
+    } else {
+      updateStatus(after);
     }
     updateConsole();
     if (due > after && !replica.state().isFinal()) {
@@ -252,9 +269,34 @@ final class ReplicaAgent implements AutoCloseable {
     }
   }
 
+  private void updateStatus(long now) {
+    ReplicaStatus next = replica.status(now);
+    boolean changed =
+        next.state() != status.state()
+            || next.term() != status.term()
+            || next.roster().backups().size() != status.roster().backups().size()
+            || replica.storeStage() != storeStage;
+    if (next.isProtected() != status.isProtected()) {
+      onProtectionChanged(next, now);
+      changed = true;
+    }
+    publish(next, now);
+    storeStage = replica.storeStage();
+    if (changed) {
+      listeners.forEach(Runnable::run);
+    }
+  }
+
+  private void publish(ReplicaStatus next, long now) {
+    status = next;
+    statusAt = now;
+    latest = next;
+    outdated = false;
+  }
+
   private synchronized void onProtectionChanged(ReplicaStatus next, long now) {
     protectionChangedAt = now;
-    status = next;
+    publish(next, now);
     notifyAll();
   }
 

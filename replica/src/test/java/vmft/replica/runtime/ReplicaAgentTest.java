@@ -8,22 +8,33 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import vmft.channel.Message.Acknowledgement;
+import vmft.channel.Message.Welcome;
+import vmft.channel.ReplicaId;
+import vmft.core.Term;
 import vmft.device.disk.RemoteDisk.Use;
+import vmft.log.LogPosition;
+import vmft.log.MachineIdentity;
+import vmft.protocol.ProtocolSettings;
 import vmft.protocol.ReplicaState;
 import vmft.replay.DigestSchedule;
 import vmft.replay.ScriptedMachine;
+import vmft.replica.LiveReplica;
 import vmft.replica.LiveStart;
 import vmft.replica.RecordedPorts;
 
 /** The guest waits for an interrupt, so its replica sleeps whenever nothing arrives. */
 @Timeout(120)
 class ReplicaAgentTest {
+  private static final int PATIENT_MILLIS = 600_000;
+
   private final ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SHARED).waits(1);
   private final ReplicaAgent agent = new ReplicaAgent(machine, bytes -> {});
   private final Thread caller = Thread.currentThread();
@@ -83,6 +94,43 @@ class ReplicaAgentTest {
     agent.awaitEnd();
 
     assertThat(heard).containsExactly(ReplicaState.HALTED);
+  }
+
+  @Test
+  void statusOfAPrimaryFollowsTurnsThatComeInQuickSuccession() {
+    try (ReplicaAgent primary = startPrimary()) {
+      for (int millis = PATIENT_MILLIS + 1; millis <= PATIENT_MILLIS + 200; millis++) {
+        Acknowledgement news = new Acknowledgement(LogPosition.START, 0, true, "", millis);
+        long before = primary.status().tolerance().silenceLimitNanos();
+        primary.deposit((to, now) -> to.onMessage(ReplicaId.NONE, news, now));
+
+        while (primary.status().tolerance().silenceLimitNanos() == before) {
+          Thread.yield();
+        }
+        assertThat(primary.status().tolerance().silenceLimitNanos())
+            .isEqualTo(TimeUnit.MILLISECONDS.toNanos(millis));
+      }
+    }
+  }
+
+  private static ReplicaAgent startPrimary() {
+    ScriptedMachine idle = new ScriptedMachine().withDisk(Use.SHARED).waits(1);
+    MachineIdentity identity =
+        new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
+    ProtocolSettings settings = ProtocolSettings.withSilenceLimit(PATIENT_MILLIS);
+    long now = System.nanoTime();
+    LiveReplica replica =
+        LiveStart.powerOn(idle, entry -> {})
+            .elected(true, identity, "", settings, new RecordedPorts(), now);
+    replica.turn(now);
+    replica.onMessage(ReplicaId.NONE, new Welcome(), now);
+    replica.onMessage(ReplicaId.NONE, new Acknowledgement(LogPosition.START, 0, true), now);
+    replica.turn(now);
+    assertThat(replica.state()).isEqualTo(ReplicaState.PRIMARY);
+    ReplicaAgent primary = new ReplicaAgent(idle, bytes -> {});
+    primary.drive(replica);
+    primary.start("primary");
+    return primary;
   }
 
   @Test
