@@ -57,6 +57,14 @@ class BenchmarksTest {
   }
 
   @Test
+  void comparesOneBackupWithTwo() throws Exception {
+    new BackupsBenchmark(new Lineup(bench, Optional.empty(), 0), IMAGES.resolve("kv.elf"))
+        .measure();
+    Section section = bench.takeSections(List.of()).get(0);
+    assertThat(section.figures()).hasSize(5).allMatch(figure -> figure.median() > 0);
+  }
+
+  @Test
   void comparesDiskServerWithNbdkit() throws Exception {
     for (String program : List.of("fio", "nbdkit")) {
       assumeThat(Path.of("/usr/bin", program)).as(program).isExecutable();
