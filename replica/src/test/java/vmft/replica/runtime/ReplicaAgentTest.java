@@ -97,7 +97,7 @@ class ReplicaAgentTest {
   }
 
   @Test
-  void statusOfAPrimaryFollowsTurnsThatComeInQuickSuccession() {
+  void statusOfAPrimaryFollowsTurnsThatComeInQuickSuccession() throws InterruptedException {
     try (ReplicaAgent primary = startPrimary()) {
       for (int millis = PATIENT_MILLIS + 1; millis <= PATIENT_MILLIS + 200; millis++) {
         Acknowledgement news = new Acknowledgement(LogPosition.START, 0, true, "", millis);
@@ -105,7 +105,7 @@ class ReplicaAgentTest {
         primary.deposit((to, now) -> to.onMessage(ReplicaId.NONE, news, now));
 
         while (primary.status().tolerance().silenceLimitNanos() == before) {
-          Thread.yield();
+          TimeUnit.MILLISECONDS.sleep(1);
         }
         assertThat(primary.status().tolerance().silenceLimitNanos())
             .isEqualTo(TimeUnit.MILLISECONDS.toNanos(millis));
