@@ -254,8 +254,12 @@ public record ImageBuilder(
     return archive;
   }
 
-  /** Shows the tool's output, because a build can take long. */
+  /**
+   * Shows the tool's output, because a build can take long. A missing base image for riscv64 is no
+   * error, because amd64 comes next.
+   */
   private Outcome run(Path tool, List<String> arguments) throws IOException, InterruptedException {
+    boolean triesRiscV = arguments.contains("--platform=" + Processor.RISCV64.platform());
     Process process = start(tool, arguments);
     try {
       process.getOutputStream().close();
@@ -263,7 +267,9 @@ public record ImageBuilder(
       Optional<RegistryTrouble> trouble = Optional.empty();
       try (BufferedReader output = process.inputReader(UTF_8)) {
         for (String line = output.readLine(); line != null; line = output.readLine()) {
-          progress.note("  " + Names.printable(line));
+          if (!(triesRiscV && Symptom.NO_BASE.words.matcher(line).find())) {
+            progress.note("  " + Names.printable(line));
+          }
           if (PULL.matcher(line).find()) {
             trouble = RegistryTrouble.in(line);
           }

@@ -84,6 +84,7 @@ final class ImageBuilderTest {
         .last()
         .asString()
         .contains("--platform=linux/amd64");
+    assertThat(notes).noneMatch(it -> it.matches("(?i) *error.*"));
   }
 
   @Test
