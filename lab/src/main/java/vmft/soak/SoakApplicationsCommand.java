@@ -57,13 +57,13 @@ public final class SoakApplicationsCommand extends LabSoak {
   protected Result run() throws IOException, InterruptedException {
     Proof proof = new Proof();
     int cuts = times * HostGroup.NAMES.size();
-    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_DISKS);
-        BrokerClients clients = new BrokerClients(BROKERS_ADDRESS, folder());
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_DISKS);
+        BrokerClients clients = new BrokerClients(BROKERS_ADDRESS, folder);
         ConsoleProcess psql = startMachines(hosts).session()) {
       clients.open();
       String transaction =
           ask(psql, "begin; create table cuts (host text); select txid_current();");
-      screen().progress("all clients are connected");
+      screen.progress("all clients are connected");
       for (int cut = 0; cut < cuts; cut++) {
         String host = HostGroup.NAMES.get(cut % HostGroup.NAMES.size());
         List<String> roles =
@@ -75,10 +75,9 @@ public final class SoakApplicationsCommand extends LabSoak {
         hosts.cutPower(host);
         ask(psql, "insert into cuts values ('%s') returning host;".formatted(host));
         clients.awaitMessage();
-        screen()
-            .progress(
-                "%s (%s) is off; both machines answered within %.1f s",
-                host, String.join(", ", roles), secondsSince(start));
+        screen.progress(
+            "%s (%s) is off; both machines answered within %.1f s",
+            host, String.join(", ", roles), secondsSince(start));
         hosts.boot(host);
         hosts.process(host, "host").awaitReady(HostGroup.PATIENCE);
       }
@@ -92,7 +91,7 @@ public final class SoakApplicationsCommand extends LabSoak {
       clients.audit(proof);
     }
     return new Results(
-        screen().conclude(proof, "no connection broke in " + cuts + " power cuts"), proof.checks());
+        screen.conclude(proof, "no connection broke in " + cuts + " power cuts"), proof.checks());
   }
 
   private Database startMachines(HostGroup hosts) throws IOException, InterruptedException {
@@ -110,14 +109,14 @@ public final class SoakApplicationsCommand extends LabSoak {
             "--",
             "sh",
             "/brokers.sh");
-    screen().line(hosts.up("a", Programs.concat(PACKAGES, brokers)));
+    screen.line(hosts.up("a", Programs.concat(PACKAGES, brokers)));
     List<String> database =
         List.of(
             Database.requireGuest().toString(),
             "--name=" + Database.NAME,
             "--volume=/data:256M",
             "--address=" + Lab.GUEST_ADDRESS);
-    screen().line(hosts.up("b", database));
+    screen.line(hosts.up("b", database));
     return Database.on(hosts, () -> new HostAndPort(Lab.GUEST_ADDRESS, Database.PORT));
   }
 

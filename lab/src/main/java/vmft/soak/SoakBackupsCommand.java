@@ -49,21 +49,19 @@ public final class SoakBackupsCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LOOPBACK, FiveHosts.NAMES)) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK, FiveHosts.NAMES)) {
       HostAndPort server = new HostAndPort("127.0.0.1", FreePorts.next());
       HostAndPort network = hosts.startSwitch("--publish=%s:%d".formatted(server, Database.PORT));
-      screen().line(hosts.startAll().up("a", machine(network)));
+      screen.line(hosts.startAll().up("a", machine(network)));
       Database database = Database.on(hosts, () -> server);
       Pgbench client = database.load(server, 1);
-      FiveHosts five = new FiveHosts(hosts, random());
+      FiveHosts five = new FiveHosts(hosts, random);
       for (int round = 1; round <= 2 * times && client.broken().isEmpty(); round++) {
         if (round == times + 1) {
-          screen().line(hosts.up("a", List.of(Database.NAME, "--backups=2")));
+          screen.line(hosts.up("a", List.of(Database.NAME, "--backups=2")));
         }
-        screen()
-            .line(
-                "%5d  %s"
-                    .formatted(round, round <= times ? five.drainAndLoseOne() : five.loseTwo()));
+        screen.line(
+            "%5d  %s".formatted(round, round <= times ? five.drainAndLoseOne() : five.loseTwo()));
         client.awaitCommits();
       }
       Proof proof = new Proof();
@@ -72,7 +70,7 @@ public final class SoakBackupsCommand extends Demo {
       double pause = client.answers().delays(0, Long.MAX_VALUE).pauseMillis();
       String claim =
           text("%d drains and %<d double failures; longest pause %.1f s.", times, pause / 1e3);
-      return new Results(screen().conclude(proof, claim), pause, proof.checks());
+      return new Results(screen.conclude(proof, claim), pause, proof.checks());
     }
   }
 

@@ -109,7 +109,7 @@ public final class SoakBlackoutCommand extends Demo {
   @Override
   protected Result run() throws IOException, InterruptedException {
     List<String> environment = environment();
-    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_BRIDGES)) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_BRIDGES)) {
       UnaryOperator<List<String>> release =
           launcher == null ? HostGroup.withJava() : HostGroup.withLauncher(launcher);
       hosts.use(arguments -> Programs.concat(environment, release.apply(arguments)));
@@ -121,11 +121,11 @@ public final class SoakBlackoutCommand extends Demo {
               "--durable",
               "--volume=/data:512M",
               "--memory=" + (MEMORY_MIB + fillMiB + fillMiB / 8));
-      screen().line(hosts.up("a", Programs.concat(up, Lab.ON_BRIDGE)));
+      screen.line(hosts.up("a", Programs.concat(up, Lab.ON_BRIDGE)));
       try (WaitingClients clients = new WaitingClients(hosts, fillMiB)) {
-        PowerCuts power = new PowerCuts(clients, new Moments(hosts, true, stretch, random()));
-        PowerCuts.Totals cuts = power.run(times, inTurn, screen());
-        screen().line("Torn log files: " + power.tornLogs());
+        PowerCuts power = new PowerCuts(clients, new Moments(hosts, true, stretch, random));
+        PowerCuts.Totals cuts = power.run(times, inTurn, screen);
+        screen.line("Torn log files: " + power.tornLogs());
         return new Results(cuts.proved(), cuts, power.tornLogs());
       }
     }
@@ -145,11 +145,11 @@ public final class SoakBlackoutCommand extends Demo {
 
   /** Returns a library that turns the syncs of stores' logs off. */
   private Path compileSkipSync() throws IOException, InterruptedException {
-    Path source = folder().resolve("skip-sync.c");
+    Path source = folder.resolve("skip-sync.c");
     try (InputStream text = SoakBlackoutCommand.class.getResourceAsStream("skip-sync.c")) {
       Files.copy(text, source);
     }
-    Path library = folder().resolve("skip-sync.so").toAbsolutePath();
+    Path library = folder.resolve("skip-sync.so").toAbsolutePath();
     Programs.run("cc", "-shared", "-fPIC", "-o", library.toString(), source.toString());
     return library;
   }

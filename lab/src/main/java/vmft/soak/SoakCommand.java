@@ -135,18 +135,17 @@ public final class SoakCommand extends Demo {
     String load =
         LinuxBoot.append(guestFolder, "vmft.run=\"/usr/share/vmft/mixed " + minutes + "\"");
     List<String> options = List.of(load, PATIENT, "--full-digest-each=" + FULL_DIGEST_EACH);
-    try (Cluster cluster = new Cluster(folder())) {
+    try (Cluster cluster = new Cluster(folder)) {
       cluster.startServices(false);
       Pair pair =
           new Pair(
-              cluster, folder(), new Pair.Settings(guestFolder.toString(), false, trace, options));
+              cluster, folder, new Pair.Settings(guestFolder.toString(), false, trace, options));
       // The guest pings the gateway, so it must be there before the guest.
       try (ClientHost gateway =
           ClientHost.attach(cluster.switchAddress(), TlsOptions.usual(), GATEWAY)) {
         pair.protect();
-        screen()
-            .announceProtection(
-                minutes + " min of load begin; the guest pings " + gateway.stack().address());
+        screen.announceProtection(
+            minutes + " min of load begin; the guest pings " + gateway.stack().address());
         long start = System.nanoTime();
         long deadline = start + TimeUnit.MINUTES.toNanos(minutes) + GRACE_NANOS;
         for (int minute = 1; bothRun(pair) && System.nanoTime() < deadline; minute++) {
@@ -175,18 +174,17 @@ public final class SoakCommand extends Demo {
     }
     maxLagNanos = Math.max(maxLagNanos, lagNanos);
     if (bothRun(pair)) {
-      screen()
-          .progress(
-              "%4d min  %s  round %d, %,d M instructions, log %.0f kB/s, lag <= %d ms, %d digests equal, %d + %d MiB",
-              minute,
-              pair.isProtected() ? "PROTECTED" : "NOT PROTECTED",
-              rounds(console(pair)).length,
-              status(pair.primary()).count() / 1_000_000,
-              (status(pair.primary()).log().logBytes() - logBytes) / secondsSince(start) / 1e3,
-              lagNanos / 1_000_000,
-              status(pair.backup()).log().digestsCompared(),
-              mebibytes(pair.primary().pid(), "VmRSS"),
-              mebibytes(pair.backup().pid(), "VmRSS"));
+      screen.progress(
+          "%4d min  %s  round %d, %,d M instructions, log %.0f kB/s, lag <= %d ms, %d digests equal, %d + %d MiB",
+          minute,
+          pair.isProtected() ? "PROTECTED" : "NOT PROTECTED",
+          rounds(console(pair)).length,
+          status(pair.primary()).count() / 1_000_000,
+          (status(pair.primary()).log().logBytes() - logBytes) / secondsSince(start) / 1e3,
+          lagNanos / 1_000_000,
+          status(pair.backup()).log().digestsCompared(),
+          mebibytes(pair.primary().pid(), "VmRSS"),
+          mebibytes(pair.backup().pid(), "VmRSS"));
     }
   }
 
@@ -220,12 +218,11 @@ public final class SoakCommand extends Demo {
     proof.add(checkMemory("primary", primaryPeakMib, guestMib));
     proof.add(checkMemory("backup", backupPeakMib, guestMib));
     double lag = maxLagNanos / 1e6;
-    screen()
-        .heading(
-            text(
-                "%.0f s, %,d instructions, %,d bytes of log, lag at most %.0f ms",
-                seconds, instructions, logBytes, lag));
-    screen().conclude(proof, "the replicas stayed identical, within their memory limit.");
+    screen.heading(
+        text(
+            "%.0f s, %,d instructions, %,d bytes of log, lag at most %.0f ms",
+            seconds, instructions, logBytes, lag));
+    screen.conclude(proof, "the replicas stayed identical, within their memory limit.");
     return new Results(
         proof.passed(),
         seconds,

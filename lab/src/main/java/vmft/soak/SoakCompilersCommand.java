@@ -67,21 +67,20 @@ public final class SoakCompilersCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    try (Cluster cluster = new Cluster(folder())) {
+    try (Cluster cluster = new Cluster(folder)) {
       Debian debian = new Debian(guest, cluster);
       CompilerWorkload.install(debian.disk());
       cluster.startServices(false);
       Pair.Settings settings =
           new Pair.Settings(guest.toString(), debian.serveDisk(), "--smp=" + harts);
-      Pair pair = new Pair(cluster, folder(), settings).protect();
-      debian.awaitLogin(pair, screen());
-      try (CompilerWorkload workload = new CompilerWorkload(debian, folder())) {
-        screen()
-            .heading(
-                "%d min of work; the live replica dies every %d".formatted(minutes, killEvery));
+      Pair pair = new Pair(cluster, folder, settings).protect();
+      debian.awaitLogin(pair, screen);
+      try (CompilerWorkload workload = new CompilerWorkload(debian, folder)) {
+        screen.heading(
+            "%d min of work; the live replica dies every %d".formatted(minutes, killEvery));
         int failures = Math.max(1, minutes / killEvery - 1);
         return new RepeatedFailover(pair, workload, Duration.ofMinutes(killEvery))
-            .run(failures, screen());
+            .run(failures, screen);
       }
     }
   }

@@ -120,9 +120,9 @@ public final class SoakConnectionsCommand extends LabSoak {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB)) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB)) {
       hosts.use(release == null ? withOwnCache() : ForegroundMachine.release(release));
-      return new Suite(plan, hosts, seed(), screen()).run(servers);
+      return new Suite(plan, hosts, seed, screen).run(servers);
     }
   }
 }

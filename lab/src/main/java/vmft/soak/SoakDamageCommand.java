@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -52,7 +51,7 @@ public final class SoakDamageCommand extends Demo implements FaultLoop.Clients {
 
   private final List<Pgbench> clients = new ArrayList<>();
   private Path guest;
-  private Random random;
+
   private HostGroup hosts;
   private Database database;
 
@@ -67,23 +66,21 @@ public final class SoakDamageCommand extends Demo implements FaultLoop.Clients {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    random = random();
-    try (HostGroup group = new HostGroup(folder(), HostGroup.Site.LAB).startAll()) {
+
+    try (HostGroup group = new HostGroup(folder, HostGroup.Site.LAB).startAll()) {
       hosts = group;
       String port = "--publish=%d:%<d".formatted(Database.PORT);
-      screen()
-          .line(
-              hosts.up(
-                  "a",
-                  List.of(
-                      guest.toString(), "--name=" + Database.NAME, "--volume=/data:256M", port)));
+      screen.line(
+          hosts.up(
+              "a",
+              List.of(guest.toString(), "--name=" + Database.NAME, "--volume=/data:256M", port)));
       database = Database.on(hosts, () -> new HostAndPort("a", Database.PORT));
       for (String host : HostGroup.NAMES) {
         clients.add(database.load(new HostAndPort(host, Database.PORT), 1));
       }
-      Proof proof = FaultLoop.run(round -> damaged.size() < blocks, this, this::strike, screen());
+      Proof proof = FaultLoop.run(round -> damaged.size() < blocks, this, this::strike, screen);
       String claim = "%d damaged blocks did no harm.".formatted(damaged.size());
-      return new Results(screen().conclude(proof, claim), damaged.size(), proof.checks());
+      return new Results(screen.conclude(proof, claim), damaged.size(), proof.checks());
     }
   }
 
@@ -146,7 +143,7 @@ public final class SoakDamageCommand extends Demo implements FaultLoop.Clients {
     hosts.awaitProtection();
     Programs.Outcome scrub =
         Programs.attempt(hosts.command("c", List.of("disk", "verify", Database.NAME)), new byte[0]);
-    screen().line(scrub.text());
+    screen.line(scrub.text());
     proof.check(
         scrub.exitCode() == 0, "a scrub leaves no damage", repairs() + " blocks were repaired");
     database.stop();

@@ -128,14 +128,14 @@ public final class SoakDiskCommand extends Demo {
   protected Result run() throws IOException, InterruptedException {
     long start = System.nanoTime();
 
-    try (BankCluster started = new BankCluster(folder(), imageMib, false)) {
+    try (BankCluster started = new BankCluster(folder, imageMib, false)) {
       bank = started;
 
       FaultLoop.run(
           round -> round == 1 || (round <= kills && last.passed()),
           proof -> {},
           this::play,
-          screen());
+          screen);
       Totals totals =
           new Totals(
               last.passed(),
@@ -149,16 +149,15 @@ public final class SoakDiskCommand extends Demo {
               rounds.stream().mapToDouble(Round::pauseMillis).max().orElse(0));
       String claim =
           "%d kills, %,d acknowledged transfers, %,d disk requests reissued and %,d replayed; longest pause %.0f ms.";
-      screen()
-          .conclude(
-              last,
-              text(
-                  claim,
-                  totals.kills,
-                  totals.acknowledged,
-                  totals.reissued,
-                  totals.requestsReplayed,
-                  totals.longestPauseMillis));
+      screen.conclude(
+          last,
+          text(
+              claim,
+              totals.kills,
+              totals.acknowledged,
+              totals.reissued,
+              totals.requestsReplayed,
+              totals.longestPauseMillis));
       return totals;
     }
   }
@@ -169,12 +168,12 @@ public final class SoakDiskCommand extends Demo {
         victim == Victim.PRIMARY || (victim == Victim.BOTH && round % 2 == 1)
             ? Fault.KILL_PRIMARY
             : Fault.KILL_BACKUP;
-    Path own = folder().resolve("round-" + round);
+    Path own = folder.resolve("round-" + round);
     String reads = "--disk-reads=" + diskReads.name().toLowerCase(Locale.ROOT);
     last = new Proof();
     String line;
     try (Pair pair = bank.startBackup(own, true, PATIENT, reads).protect();
-        BankWorkload clients = new BankWorkload(bank.cluster(), CLIENTS, random().nextLong())) {
+        BankWorkload clients = new BankWorkload(bank.cluster(), CLIENTS, random.nextLong())) {
       line = kill(pair, clients, fault);
     }
     if (last.passed()) {
@@ -188,16 +187,16 @@ public final class SoakDiskCommand extends Demo {
   private String kill(Pair pair, BankWorkload clients, Fault fault)
       throws IOException, InterruptedException {
     clients.start();
-    TimeUnit.MILLISECONDS.sleep(100 + random().nextInt(900));
+    TimeUnit.MILLISECONDS.sleep(100 + random.nextInt(900));
     if (!pair.isProtected()) {
       throw new ClusterException("the bank was not protected before the kill");
     }
     Incident incident = Incident.cause(fault, pair, clients);
     VmftProcess survivor = incident.survivor();
     clients.awaitAnswers(TRANSFERS_AFTER, TIMEOUT);
-    TimeUnit.MILLISECONDS.sleep(random().nextInt(300));
+    TimeUnit.MILLISECONDS.sleep(random.nextInt(300));
 
-    boolean shutDown = random().nextBoolean();
+    boolean shutDown = random.nextBoolean();
     (shutDown ? clients.shutDown(survivor) : clients.state()).check(0, last);
     survivor.kill();
     clients.abort();

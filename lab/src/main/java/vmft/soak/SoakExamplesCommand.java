@@ -95,23 +95,23 @@ public final class SoakExamplesCommand extends LabSoak {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    client = folder().resolve("example-client.sh");
+    client = folder.resolve("example-client.sh");
     try (InputStream resource = getClass().getResourceAsStream("example-client.sh")) {
       Files.copy(resource, client);
     }
-    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_DISKS)) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_DISKS)) {
       hosts.use(withOwnCache());
       hosts.startAll();
       for (String name : names) {
-        screen()
-            .line(Programs.output(hosts.command("a", commands.get(name)).directory(HOME.toFile())));
+        screen.line(
+            Programs.output(hosts.command("a", commands.get(name)).directory(HOME.toFile())));
       }
       takeover(hosts);
       stop(hosts);
       blackout(hosts);
     }
     return new Results(
-        screen().conclude(proof, "the notes of " + String.join(", ", names) + " have survived"),
+        screen.conclude(proof, "the notes of " + String.join(", ", names) + " have survived"),
         proof.checks());
   }
 
@@ -131,8 +131,8 @@ public final class SoakExamplesCommand extends LabSoak {
     store("stop");
     hosts.awaitProtection();
     for (String name : names) {
-      screen().line(hosts.type("b", "stop", name));
-      screen().line(hosts.type("b", "start", name));
+      screen.line(hosts.type("b", "stop", name));
+      screen.line(hosts.type("b", "start", name));
     }
     audit("stop");
   }
@@ -161,7 +161,7 @@ public final class SoakExamplesCommand extends LabSoak {
       boolean mayLoseLast = name.equals(WITHOUT_SYNC) && event.equals("blackout");
       List<String> promised = notes.subList(0, notes.size() - (mayLoseLast ? 1 : 0));
       List<String> found = notes.stream().filter(ask(name, "", notes.get(0))::contains).toList();
-      screen().progress("%s answers %.0f s after the %s", name, secondsSince(start), event);
+      screen.progress("%s answers %.0f s after the %s", name, secondsSince(start), event);
       proof.check(
           found.containsAll(promised),
           "%s has its notes after the %s".formatted(name, event),

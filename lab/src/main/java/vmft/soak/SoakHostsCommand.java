@@ -3,7 +3,6 @@ package vmft.soak;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Random;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -91,7 +90,7 @@ public final class SoakHostsCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    Random random = random();
+
     List<String> addresses = bridge ? List.of(Lab.GUEST_ADDRESS) : HostGroup.NAMES;
     Supplier<HostAndPort> any =
         () ->
@@ -99,10 +98,10 @@ public final class SoakHostsCommand extends Demo {
                 addresses.get(random.nextInt(addresses.size())), bank ? Bank.PORT : Database.PORT);
     try (HostGroup hosts =
         new HostGroup(
-            folder(), bridge ? HostGroup.Site.LAB_WITH_BRIDGES : HostGroup.Site.LAB_WITH_DISKS)) {
+            folder, bridge ? HostGroup.Site.LAB_WITH_BRIDGES : HostGroup.Site.LAB_WITH_DISKS)) {
       hosts.startAll(
           maxSilence == null ? new String[0] : new String[] {"--max-silence=" + maxSilence});
-      screen().line(hosts.up("a", machine()));
+      screen.line(hosts.up("a", machine()));
       if (!all) {
         List<HostFault> faults = disks ? HostFault.SICK_DISKS : HostFault.OUTAGES;
         return failEach(
@@ -110,7 +109,7 @@ public final class SoakHostsCommand extends Demo {
       }
       GuestService service = bank ? new Bank(any) : Database.on(hosts, any);
       PowerCuts.Totals cuts =
-          new PowerCuts(service, new Moments(hosts, false, 1, random)).run(times, false, screen());
+          new PowerCuts(service, new Moments(hosts, false, 1, random)).run(times, false, screen);
       hosts.awaitProtection();
       return new Results(cuts.proved(), null, cuts, cuts.lastAudit());
     }
@@ -128,19 +127,18 @@ public final class SoakHostsCommand extends Demo {
   }
 
   private Results failEach(HostOutages outages) throws IOException, InterruptedException {
-    Proof proof = FaultLoop.run(outages::has, outages, outages, screen());
+    Proof proof = FaultLoop.run(outages::has, outages, outages, screen);
     HostOutages.Totals faults = outages.totals();
-    screen().heading("Pause, and slowest transaction");
+    screen.heading("Pause, and slowest transaction");
     double longest = 0;
     for (HostOutages.Round round : faults.rounds()) {
       double pause = round.pauseMillis() / 1e3;
-      screen()
-          .progress(
-              "%-7s %-10s %5.2f s %5.2f s",
-              round.role(), round.fault(), pause, round.waitMillis() / 1e3);
+      screen.progress(
+          "%-7s %-10s %5.2f s %5.2f s",
+          round.role(), round.fault(), pause, round.waitMillis() / 1e3);
       longest = Math.max(longest, pause);
     }
     String claim = text("%d faults; longest pause %.2f s.", faults.rounds().size(), longest);
-    return new Results(screen().conclude(proof, claim), faults, null, proof.checks());
+    return new Results(screen.conclude(proof, claim), faults, null, proof.checks());
   }
 }

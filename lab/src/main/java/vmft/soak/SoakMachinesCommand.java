@@ -89,27 +89,26 @@ public final class SoakMachinesCommand extends Demo {
   @Override
   protected Result run() throws IOException, InterruptedException {
 
-    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_DISKS)) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_DISKS)) {
       hosts.startAll(
           hostSilence == null ? new String[0] : new String[] {"--silence-limit=" + hostSilence});
       for (int number = 0; number < count; number++) {
         String publish = "--publish=%d:7000/udp".formatted(FIRST_PORT + number);
         String host = HostGroup.NAMES.get(number % HostGroup.NAMES.size());
-        screen().line(hosts.up(host, List.of("kv-quiet", "--name=kv" + number, publish)));
+        screen.line(hosts.up(host, List.of("kv-quiet", "--name=kv" + number, publish)));
       }
       hosts.awaitProtection();
       boolean kept = countUpTo(1);
       Map<String, Long> terms = terms(hosts);
-      screen().progress("all are PROTECTED, and stay idle for %d minutes", minutes);
+      screen.progress("all are PROTECTED, and stay idle for %d minutes", minutes);
       TimeUnit.MINUTES.sleep(minutes);
       Cost each = measureIdle();
       long disturbed =
           terms(hosts).entrySet().stream().filter(it -> !terms.entrySet().contains(it)).count();
-      screen().progress("%d machines have changed a replica without a fault", disturbed);
-      screen()
-          .progress(
-              "each machine: %.0f MiB, and %.1f %% of a core while it is idle",
-              each.mebibytes(), each.percentOfCore());
+      screen.progress("%d machines have changed a replica without a fault", disturbed);
+      screen.progress(
+          "each machine: %.0f MiB, and %.1f %% of a core while it is idle",
+          each.mebibytes(), each.percentOfCore());
 
       hosts.awaitProtection();
       long struck = System.nanoTime();
@@ -125,10 +124,9 @@ public final class SoakMachinesCommand extends Demo {
       double toProtection = report(back, VICTIM + " is back; all are PROTECTED");
       kept &= countUpTo(3);
       boolean verdict = kept && disturbed == 0;
-      screen()
-          .verdict(
-              verdict,
-              "%d machines have kept their memory, and had no false takeover.".formatted(count));
+      screen.verdict(
+          verdict,
+          "%d machines have kept their memory, and had no false takeover.".formatted(count));
       return new Results(verdict, count, disturbed, each, toAnswer, toBackups, toProtection);
     }
   }
@@ -141,7 +139,7 @@ public final class SoakMachinesCommand extends Demo {
   /** Prints and returns the seconds since a moment. */
   private double report(long nanoTime, String event) {
     double seconds = secondsSince(nanoTime);
-    screen().progress("%s after %.1f s", event, seconds);
+    screen.progress("%s after %.1f s", event, seconds);
     return seconds;
   }
 

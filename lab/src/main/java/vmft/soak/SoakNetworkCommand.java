@@ -76,19 +76,19 @@ public final class SoakNetworkCommand extends Demo {
   @Override
   protected Result run() throws IOException, InterruptedException {
 
-    try (HostGroup started = new HostGroup(folder(), HostGroup.Site.LAB)) {
+    try (HostGroup started = new HostGroup(folder, HostGroup.Site.LAB)) {
       hosts = started;
       HostAndPort network = hosts.startSwitch();
-      screen().line(hosts.startAll().up("a", List.of("kv", "--switch=" + network)));
+      screen.line(hosts.startAll().up("a", List.of("kv", "--switch=" + network)));
       term = hosts.awaitProtection().machine().term();
-      try (KvWorkload attached = KvWorkload.attach(network, hosts.tls(), CLIENTS, seed())) {
+      try (KvWorkload attached = KvWorkload.attach(network, hosts.tls(), CLIENTS, seed)) {
         clients = attached.patient(HostGroup.PATIENCE);
 
         clients.start();
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
         Proof proof =
-            FaultLoop.run(round -> System.nanoTime() < end, this::audit, this::strike, screen());
-        screen().conclude(proof, "whatever happened to the network, clients lost nothing.");
+            FaultLoop.run(round -> System.nanoTime() < end, this::audit, this::strike, screen);
+        screen.conclude(proof, "whatever happened to the network, clients lost nothing.");
         return new Results(
             proof.passed(),
             faults,
@@ -102,17 +102,17 @@ public final class SoakNetworkCommand extends Demo {
 
   private String strike(int round) throws IOException, InterruptedException {
     // No replica may take over meanwhile.
-    TimeUnit.MILLISECONDS.sleep(2_000 + random().nextInt(8_000));
+    TimeUnit.MILLISECONDS.sleep(2_000 + random.nextInt(8_000));
     Checkup machine = awaitProtection(false);
-    HostFault fault = FAULTS.get(random().nextInt(FAULTS.size()));
+    HostFault fault = FAULTS.get(random.nextInt(FAULTS.size()));
     String host =
-        random().nextBoolean()
+        random.nextBoolean()
             ? machine.machine().holder().host()
             : machine.machine().backup().orElseThrow().host();
     long start = System.nanoTime();
     faults = round;
-    fault.strike(hosts, host, machine, random());
-    TimeUnit.MILLISECONDS.sleep(200 + random().nextInt(8_000));
+    fault.strike(hosts, host, machine, random);
+    TimeUnit.MILLISECONDS.sleep(200 + random.nextInt(8_000));
     // The hosts of a lab share the folder of the control sockets.
     long alone =
         ControlSocket.findReplicas(Duration.ofSeconds(1), silent -> {}).stream()
@@ -143,7 +143,7 @@ public final class SoakNetworkCommand extends Demo {
       takeovers++;
       if (!hasCause) {
         withoutCause++;
-        screen().line("       a replica went live WITHOUT A CAUSE, before term " + term);
+        screen.line("       a replica went live WITHOUT A CAUSE, before term " + term);
       }
     }
     return machine;

@@ -95,16 +95,16 @@ public final class SoakPowerCommand extends Demo {
   @Override
   protected Result run() throws IOException, InterruptedException {
 
-    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LOOPBACK)) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK)) {
       if (upgrade != null && !upgrade.isEmpty()) {
         hosts.use(ForegroundMachine.release(upgrade));
       }
       machine = new ForegroundMachine(hosts, guest, host -> List.of());
       create(hosts);
-      Proof proof = FaultLoop.run(round -> round <= times, service, this::cutPower, screen());
+      Proof proof = FaultLoop.run(round -> round <= times, service, this::cutPower, screen);
       String claim =
           "the machine came back by itself after every power cut, with all that it had kept.";
-      return new Totals(screen().conclude(proof, claim), cuts, slowest);
+      return new Totals(screen.conclude(proof, claim), cuts, slowest);
     }
   }
 
@@ -123,7 +123,7 @@ public final class SoakPowerCommand extends Demo {
     machine.create(options);
     service =
         database
-            ? new Database(folder(), machine::console, () -> published, CONNECTIONS)
+            ? new Database(folder, machine::console, () -> published, CONNECTIONS)
             : new Bank(() -> published);
   }
 
@@ -148,7 +148,7 @@ public final class SoakPowerCommand extends Demo {
         upgrade(ForegroundMachine.release(upgrade), upgrade);
       }
     }
-    TimeUnit.MILLISECONDS.sleep(100 + random().nextInt(MAX_WORK_MILLIS));
+    TimeUnit.MILLISECONDS.sleep(100 + random.nextInt(MAX_WORK_MILLIS));
     long live = machine.count(it -> it.state().isLive());
     if (live != 1) {
       throw new ClusterException("expected one live replica, found " + live);
@@ -173,10 +173,9 @@ public final class SoakPowerCommand extends Demo {
     service.work();
     machine.upgrade(release);
     AnswerTimes.Delays delays = service.finishWork();
-    screen()
-        .progress(
-            "     runs on %s; longest pause %.0f ms, no client waited longer than %.0f ms",
-            name, delays.pauseMillis(), delays.waitMillis());
+    screen.progress(
+        "     runs on %s; longest pause %.0f ms, no client waited longer than %.0f ms",
+        name, delays.pauseMillis(), delays.waitMillis());
     service.work();
   }
 }

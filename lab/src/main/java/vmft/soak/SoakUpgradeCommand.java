@@ -95,11 +95,11 @@ public final class SoakUpgradeCommand extends Demo {
 
     try (HostGroup lab =
         new HostGroup(
-            folder(),
+            folder,
             separate || detach ? HostGroup.Site.LAB_WITH_BRIDGES : HostGroup.Site.LAB_WITH_DISKS)) {
       hosts = lab;
       UnaryOperator<List<String>> old = ForegroundMachine.release(commit);
-      screen().line(Programs.output(new ProcessBuilder(old.apply(List.of("--version")))));
+      screen.line(Programs.output(new ProcessBuilder(old.apply(List.of("--version")))));
       hosts.use(old);
       double pause = detach ? upgradeDetached() : upgradeForeground();
       Checkup status = awaitPair("all hosts have this release");
@@ -110,7 +110,7 @@ public final class SoakUpgradeCommand extends Demo {
           "the machine has a description",
           status.sentence());
       String claim = text("upgraded from %s; longest pause %.1f s.", commit, pause / 1e3);
-      return new Results(screen().conclude(proof, claim), pause, proof.checks());
+      return new Results(screen.conclude(proof, claim), pause, proof.checks());
     }
   }
 
@@ -128,14 +128,14 @@ public final class SoakUpgradeCommand extends Demo {
     if (durable) {
       up.add("--durable");
     }
-    screen().line(hosts.startAll().up("a", up));
+    screen.line(hosts.startAll().up("a", up));
     database = Database.on(hosts, () -> new HostAndPort(Lab.GUEST_ADDRESS, Database.PORT));
     database.work();
     hosts.use(HostGroup.withJava());
     for (String host : HostGroup.NAMES) {
-      screen().line(hosts.type(host, "host", "drain"));
+      screen.line(hosts.type(host, "host", "drain"));
       hosts.restartService(host);
-      screen().progress("%s has this release; %s", host, hosts.awaitProtection().sentence());
+      screen.progress("%s has this release; %s", host, hosts.awaitProtection().sentence());
     }
     double pause = database.finishWork().pauseMillis();
     database.work();
@@ -144,14 +144,14 @@ public final class SoakUpgradeCommand extends Demo {
       hosts.boot(host);
     }
     database.awaitAnswer();
-    screen().progress("the machine is back after a power cut of all hosts");
+    screen.progress("the machine is back after a power cut of all hosts");
     return pause;
   }
 
   private double upgradeForeground() throws IOException, InterruptedException {
     startInForeground();
     HostAndPort address = new HostAndPort(separate ? Lab.GUEST_ADDRESS : THIRD, Database.PORT);
-    database = new Database(folder(), machine::console, () -> address, CLIENTS);
+    database = new Database(folder, machine::console, () -> address, CLIENTS);
     awaitPair("the old release protects the machine");
     database.work();
     return separate ? upgradeSeparate() : upgradeShared();
@@ -198,9 +198,9 @@ public final class SoakUpgradeCommand extends Demo {
     machine.upgrade(HostGroup.withJava());
     awaitPair("both replicas have this release");
     try {
-      screen().line(hosts.up("b", List.of(Database.GUEST)));
+      screen.line(hosts.up("b", List.of(Database.GUEST)));
     } catch (IOException e) {
-      screen().line(e.getMessage()); // with switch and disk on one host, it runs NOT PROTECTED
+      screen.line(e.getMessage()); // with switch and disk on one host, it runs NOT PROTECTED
     }
     for (String host : REPLICAS) {
       machine.replica(host).terminate();
@@ -246,7 +246,7 @@ public final class SoakUpgradeCommand extends Demo {
     Checkup status =
         hosts.awaitStatus(
             it -> it.health().gaps().stream().allMatch(gap -> OF_THE_SET_UP.contains(gap.kind())));
-    screen().progress("%s; it runs on %s", step, status.machine().holder().host());
+    screen.progress("%s; it runs on %s", step, status.machine().holder().host());
     return status;
   }
 }

@@ -53,29 +53,28 @@ public final class DemoDiskCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    try (BankCluster bank = new BankCluster(folder(), IMAGE_MIB, true)) {
-      screen().progress("the disk is %s", bank.disk().uri());
-      screen().heading("1. The primary is killed in mid-write");
+    try (BankCluster bank = new BankCluster(folder, IMAGE_MIB, true)) {
+      screen.progress("the disk is %s", bank.disk().uri());
+      screen.heading("1. The primary is killed in mid-write");
       Scenario.Result killed = fail(bank, Fault.KILL_PRIMARY);
-      screen().heading("2. The next primary is frozen in mid-write");
+      screen.heading("2. The next primary is frozen in mid-write");
       Scenario.Result frozen = fail(bank, Fault.FREEZE);
       boolean proved = killed.verdict() && frozen.verdict();
-      screen().verdict(proved, "no write was lost, and no late write did harm.");
-      screen()
-          .nextSteps(
-              "./vmft bank " + bank.disk().image() + " --history " + bank.history(),
-              "./vmft trace dump " + folder().resolve("kill-primary/backup.trace") + " | less",
-              "less " + folder().resolve("disk.events") + "    # what the disk server saw");
+      screen.verdict(proved, "no write was lost, and no late write did harm.");
+      screen.nextSteps(
+          "./vmft bank " + bank.disk().image() + " --history " + bank.history(),
+          "./vmft trace dump " + folder.resolve("kill-primary/backup.trace") + " | less",
+          "less " + folder.resolve("disk.events") + "    # what the disk server saw");
       return new Results(proved, List.of(killed, frozen));
     }
   }
 
   private Scenario.Result fail(BankCluster bank, Fault fault)
       throws IOException, InterruptedException {
-    DiskFailover.Settings settings = new DiskFailover.Settings(seconds, clients, seed());
-    Path own = folder().resolve(fault.toString());
-    Scenario.Result result = DiskFailover.run(bank, fault, own, settings, screen());
-    result.print(screen());
+    DiskFailover.Settings settings = new DiskFailover.Settings(seconds, clients, seed);
+    Path own = folder.resolve(fault.toString());
+    Scenario.Result result = DiskFailover.run(bank, fault, own, settings, screen);
+    result.print(screen);
     return result;
   }
 }

@@ -77,10 +77,7 @@ public final class DemoCommand extends FailoverDemo {
   @Override
   public Integer call() throws InterruptedException {
     Ranges.require("--backups", backups, 1, Roster.MAX_BACKUPS);
-    if (backups > 1
-        && (byHand
-            || choosesFailure()
-            || spec.commandLine().getParseResult().hasMatchedOption("--seconds"))) {
+    if (backups > 1 && (byHand || choosesFailure() || isGiven("--seconds"))) {
       throw VmftException.badInput(
           "--backups 2 has its own failures; combine it only with --clients, --seed, --dir and --json");
     }
@@ -101,14 +98,12 @@ public final class DemoCommand extends FailoverDemo {
 
   private boolean choosesFailure() {
     return Stream.of("--kill", "--partition", "--freeze", "--hand-over", "--again", "--times")
-        .anyMatch(spec.commandLine().getParseResult()::hasMatchedOption);
+        .anyMatch(this::isGiven);
   }
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    return backups > 1
-        ? new TwoBackupsDemo(folder(), screen(), clients, seed()).run()
-        : super.run();
+    return backups > 1 ? new TwoBackupsDemo(folder, screen, clients, seed).run() : super.run();
   }
 
   @Override
@@ -132,8 +127,8 @@ public final class DemoCommand extends FailoverDemo {
     return new String[] {
       "./vmft trace stats " + pair.trace("primary"),
       "./vmft trace dump " + pair.trace("backup") + " | less",
-      "./vmft check " + folder().resolve("history.jsonl"),
-      "ls " + folder() + "    # logs, consoles, and frames/port-N.pcap for Wireshark"
+      "./vmft check " + folder.resolve("history.jsonl"),
+      "ls " + folder + "    # logs, consoles, and frames/port-N.pcap for Wireshark"
     };
   }
 }

@@ -44,15 +44,14 @@ public final class DemoBlackoutCommand extends Demo {
   @Override
   protected Result run() throws IOException, InterruptedException {
 
-    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LOOPBACK)) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK)) {
       hosts.use(arguments -> JavaCommand.of(Cluster.SMALL_JVM, arguments));
       HostAndPort network = hosts.startSwitch();
       hosts.startAll().up("a", List.of("kv", "--durable", "--switch=" + network));
-      screen()
-          .announceProtection(
-              "the guest kv has its data only in memory; two hosts keep its log on disk");
-      try (KvWorkload clients = KvWorkload.attach(network, hosts.tls(), CLIENTS, seed())) {
-        screen().heading(CLIENTS + " clients send random requests");
+      screen.announceProtection(
+          "the guest kv has its data only in memory; two hosts keep its log on disk");
+      try (KvWorkload clients = KvWorkload.attach(network, hosts.tls(), CLIENTS, seed)) {
+        screen.heading(CLIENTS + " clients send random requests");
         return blackout(hosts, clients.patient(PATIENCE));
       }
     }
@@ -61,7 +60,7 @@ public final class DemoBlackoutCommand extends Demo {
   private Result blackout(HostGroup hosts, KvWorkload clients)
       throws IOException, InterruptedException {
     clients.start();
-    clients.awaitAnswers(ANSWERS + random().nextInt(ANSWERS), PATIENCE);
+    clients.awaitAnswers(ANSWERS + random.nextInt(ANSWERS), PATIENCE);
     Checkup machine = hosts.awaitProtection();
     List<Long> old =
         Stream.of(machine.holder(), machine.backup())
@@ -69,20 +68,19 @@ public final class DemoBlackoutCommand extends Demo {
             .toList();
     hosts.cutPower();
     boolean dead = old.stream().allMatch(pid -> ProcessHandle.of(pid).isEmpty());
-    screen()
-        .progress(
-            "BLACKOUT after %d answers: all three hosts are killed", clients.answers().count());
+    screen.progress(
+        "BLACKOUT after %d answers: all three hosts are killed", clients.answers().count());
     long start = System.nanoTime();
     hosts.boot(machine.machine().holder().host());
     hosts.boot(machine.machine().backup().orElseThrow().host());
-    screen().progress("two of the hosts start again, and the clients keep asking");
+    screen.progress("two of the hosts start again, and the clients keep asking");
     clients.awaitGuest();
     double seconds = secondsSince(start);
 
-    screen().progress("the machine answers after %.1f s", seconds);
+    screen.progress("the machine answers after %.1f s", seconds);
     hosts.awaitHolder("kv", "the machine got no backup", ReplicaStatus::isProtected);
     clients.awaitAnswers(CLIENTS + 1, PATIENCE);
-    screen().announceProtection("it has a backup again");
+    screen.announceProtection("it has a backup again");
     Proof proof = new Proof();
     proof.check(
         dead,
@@ -90,11 +88,9 @@ public final class DemoBlackoutCommand extends Demo {
         "processes %d and %d are gone".formatted(old.get(0), old.get(1)));
 
     clients.check(proof);
-    screen().conclude(proof, "all hosts died at once, and the machine came back with its memory.");
-    screen()
-        .nextSteps(
-            "find %s -path '*/store-*/*'    # checkpoints and log of both hosts"
-                .formatted(folder()));
+    screen.conclude(proof, "all hosts died at once, and the machine came back with its memory.");
+    screen.nextSteps(
+        "find %s -path '*/store-*/*'    # checkpoints and log of both hosts".formatted(folder));
     return new Results(proof.passed(), seconds, proof.checks());
   }
 }

@@ -96,27 +96,26 @@ public final class DemoShopCommand extends Demo {
       buildImages();
     }
 
-    try (HostGroup hosts = new HostGroup(folder(), HostGroup.Site.LAB_WITH_DISKS);
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_DISKS);
         Customers customers = new Customers()) {
       hosts.startAll();
       double secondsToStart = up(hosts);
       for (String host : HostGroup.NAMES) {
         customers.connect(host);
       }
-      screen()
-          .announceProtection(
-              text("after %.0f s; clients order through a, b and c", secondsToStart));
+      screen.announceProtection(
+          text("after %.0f s; clients order through a, b and c", secondsToStart));
       customers.awaitOrders(ORDERS_BETWEEN_CUTS);
 
-      screen().heading("Each host loses power");
+      screen.heading("Each host loses power");
       List<Cut> cuts = cutEach(hosts, customers);
-      screen().heading("All hosts lose power at once");
+      screen.heading("All hosts lose power at once");
       Blackout blackout = cutAll(hosts, customers);
 
       Proof proof = new Proof();
       customers.audit("a", proof);
       int orders = customers.confirmedOrders();
-      boolean proved = screen().conclude(proof, summary(orders, cuts, blackout));
+      boolean proved = screen.conclude(proof, summary(orders, cuts, blackout));
       return new Results(proved, secondsToStart, cuts, blackout, orders, proof.checks());
     }
   }
@@ -131,7 +130,7 @@ public final class DemoShopCommand extends Demo {
   }
 
   private void buildImages() throws InterruptedException {
-    screen().line("Building the images postgres and python in " + images + " (a few minutes)");
+    screen.line("Building the images postgres and python in " + images + " (a few minutes)");
     List<String> command = List.of(example.resolve("build-images").toString(), images.toString());
     try {
       Programs.output(new ProcessBuilder(command));
@@ -147,14 +146,14 @@ public final class DemoShopCommand extends Demo {
   /** Types the one command, and returns its duration in seconds. */
   private double up(HostGroup hosts) throws IOException, InterruptedException {
     List<String> arguments = List.of("up", NAME, "--file", "compose.yaml", "--detach");
-    screen().heading("On host a: vmft " + String.join(" ", arguments));
+    screen.heading("On host a: vmft " + String.join(" ", arguments));
     ProcessBuilder up = hosts.command("a", arguments).directory(example.toFile());
     up.environment().put("IMAGES", images.toString());
     // The host's own cache is empty, and the lab cannot download Debian's packages.
     Path cache = UserFolders.cache(System.getenv()).toAbsolutePath().getParent();
     up.environment().put("XDG_CACHE_HOME", cache.toString());
     long start = System.nanoTime();
-    Programs.output(up).lines().forEach(line -> screen().progress("%s", line));
+    Programs.output(up).lines().forEach(line -> screen.progress("%s", line));
     return secondsSince(start);
   }
 
@@ -187,10 +186,9 @@ public final class DemoShopCommand extends Demo {
     double seconds = secondsSince(start);
     customers.awaitOrders(1); // an order that still waits belongs to this pause
     Cut cut = new Cut(host, role, customers.pauseMillis(start), seconds);
-    screen()
-        .progress(
-            "%s (%s): clients wait at most %.2f s; protected again after %.0f s; %d orders so far",
-            host, role, cut.pauseMillis / 1e3, seconds, customers.confirmedOrders());
+    screen.progress(
+        "%s (%s): clients wait at most %.2f s; protected again after %.0f s; %d orders so far",
+        host, role, cut.pauseMillis / 1e3, seconds, customers.confirmedOrders());
     return cut;
   }
 
@@ -201,7 +199,7 @@ public final class DemoShopCommand extends Demo {
     for (String host : HostGroup.NAMES) {
       customers.disconnect(host);
     }
-    screen().progress("a, b and c are off after %d orders", customers.confirmedOrders());
+    screen.progress("a, b and c are off after %d orders", customers.confirmedOrders());
     long start = System.nanoTime();
     for (String host : HostGroup.NAMES) {
       hosts.boot(host);
@@ -212,10 +210,9 @@ public final class DemoShopCommand extends Demo {
     double secondsToAnswer = secondsSince(start);
     hosts.awaitProtection();
     Blackout blackout = new Blackout(secondsToAnswer, secondsSince(start));
-    screen()
-        .progress(
-            "the power returns: the shop takes orders after %.0f s, and is protected after %.0f s",
-            blackout.secondsToAnswer, blackout.secondsToProtection);
+    screen.progress(
+        "the power returns: the shop takes orders after %.0f s, and is protected after %.0f s",
+        blackout.secondsToAnswer, blackout.secondsToProtection);
     customers.awaitOrders(ORDERS_DURING_OUTAGE);
     return blackout;
   }

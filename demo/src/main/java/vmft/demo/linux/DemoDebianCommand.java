@@ -69,7 +69,7 @@ public final class DemoDebianCommand extends FailoverDemo {
   @Override
   protected String[] nextSteps(Pair pair) {
     return new String[] {
-      "e2fsck -fn " + folder().resolve("disk.img"),
+      "e2fsck -fn " + folder.resolve("disk.img"),
       "less " + pair.console("backup") + "    # the console since the takeover"
     };
   }

@@ -71,7 +71,7 @@ public final class DemoLinuxCommand extends FailoverDemo {
     return new String[] {
       "./vmft trace stats " + pair.trace("primary"),
       "less " + pair.console("backup") + "    # the console since the takeover",
-      "ls " + folder() + "    # logs, traces, and frames/port-N.pcap for Wireshark"
+      "ls " + folder + "    # logs, traces, and frames/port-N.pcap for Wireshark"
     };
   }
 }

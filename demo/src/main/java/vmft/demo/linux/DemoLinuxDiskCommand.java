@@ -85,7 +85,7 @@ public final class DemoLinuxDiskCommand extends FailoverDemo {
 
   @Override
   protected String[] nextSteps(Pair pair) {
-    Path disk = folder().resolve("disk.img");
+    Path disk = folder.resolve("disk.img");
     return new String[] {
       "e2fsck -fn " + disk,
       "debugfs -R 'ls -l /' " + disk,

@@ -66,10 +66,15 @@ public abstract class Demo extends Subcommand {
   @Option(names = "--silence-limit", paramLabel = "MS", hidden = true)
   private int silenceLimit;
 
-  private Screen screen;
-  private Path folder;
-  private long seed;
-  private Random random;
+  // These are set before run is called.
+  protected Screen screen;
+  protected long seed;
+
+  /** Everything that the run leaves behind. */
+  protected Path folder;
+
+  /** For the choices of the thread that runs the demo. */
+  protected Random random;
 
   /** Runs the demo; processes that it starts must have ended when this returns. */
   protected abstract Result run() throws IOException, InterruptedException;
@@ -111,24 +116,6 @@ public abstract class Demo extends Subcommand {
       screen.line("");
       screen.line("This run as a picture: " + file);
     }
-  }
-
-  protected final Screen screen() {
-    return screen;
-  }
-
-  /** Everything that the run leaves behind. */
-  protected final Path folder() {
-    return folder;
-  }
-
-  protected final long seed() {
-    return seed;
-  }
-
-  /** For the choices of the thread that runs the demo. */
-  protected final Random random() {
-    return random;
   }
 
   /** Formats numbers in the same way in every locale. */

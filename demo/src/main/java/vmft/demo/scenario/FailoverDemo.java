@@ -141,21 +141,20 @@ public abstract class FailoverDemo extends Demo {
   @Override
   protected Result run() throws IOException, InterruptedException {
     if (failsAgain()) {
-      try (Cluster cluster = new Cluster(folder());
-          Workload workload = connect(new Run(cluster, seed(), screen()))) {
-        return new RepeatedFailover(pair, workload, Duration.ZERO).run(choice.failures, screen());
+      try (Cluster cluster = new Cluster(folder);
+          Workload workload = connect(new Run(cluster, seed, screen))) {
+        return new RepeatedFailover(pair, workload, Duration.ZERO).run(choice.failures, screen);
       }
     }
     String proof = choice.fault().outcome() + "; " + claim;
     if (times > 1) {
       return runSeveral(proof);
     }
-    Scenario.Result result = runOnce(folder(), seed(), screen());
-    result.print(screen());
+    Scenario.Result result = runOnce(folder, seed, screen);
+    result.print(screen);
     double pause = result.longestPauseMillis() / 1e3;
-    screen()
-        .verdict(result.verdict(), text("%s, and clients waited at most %.1f s.", proof, pause));
-    screen().nextSteps(nextSteps(pair));
+    screen.verdict(result.verdict(), text("%s, and clients waited at most %.1f s.", proof, pause));
+    screen.nextSteps(nextSteps(pair));
     return result;
   }
 
@@ -173,22 +172,21 @@ public abstract class FailoverDemo extends Demo {
     List<Scenario.Result> results = new ArrayList<>();
     boolean proved = true;
     for (int number = 1; proved && number <= times; number++) {
-      long seed = seed() + number - 1;
-      Scenario.Result run = runOnce(folder().resolve("run-" + number), seed, Screen.none());
+      long ownSeed = seed + number - 1;
+      Scenario.Result run = runOnce(folder.resolve("run-" + number), ownSeed, Screen.none());
       results.add(run);
       proved = run.verdict();
-      screen()
-          .progress(
-              "%3d  seed %d: the %s live after %.0f ms, longest pause %.0f ms, %d answers",
-              number,
-              seed,
-              run.survivor(),
-              run.millisToLive(),
-              run.longestPauseMillis(),
-              run.answers());
-      run.checks().stream().filter(check -> !check.passed()).forEach(screen()::check);
+      screen.progress(
+          "%3d  seed %d: the %s live after %.0f ms, longest pause %.0f ms, %d answers",
+          number,
+          ownSeed,
+          run.survivor(),
+          run.millisToLive(),
+          run.longestPauseMillis(),
+          run.answers());
+      run.checks().stream().filter(check -> !check.passed()).forEach(screen::check);
     }
-    screen().verdict(proved, "%d runs: %s.".formatted(results.size(), proof));
+    screen.verdict(proved, "%d runs: %s.".formatted(results.size(), proof));
     return new Runs(proved, results);
   }
 }
