@@ -234,7 +234,7 @@ public final class HostGroup implements AutoCloseable {
    */
   public HostGroup startAll(String... options) throws IOException, InterruptedException {
     for (String host : names) {
-      configure(host, concat(serviceOptions.getOrDefault(host, List.of()), List.of(options)));
+      configure(host, concat(serviceOptions.getOrDefault(host, List.of()), options));
       startService(host);
     }
     for (String host : names) {
@@ -252,7 +252,7 @@ public final class HostGroup implements AutoCloseable {
   public HostAndPort startSwitch(String... options) throws IOException, InterruptedException {
     HostAndPort address =
         new HostAndPort(site.isLab() ? Lab.WITNESS : "localhost", FreePorts.next());
-    start(Lab.WITNESS, concat(List.of("switch", "--listen=" + address), List.of(options)))
+    start(Lab.WITNESS, concat(List.of("switch", "--listen=" + address), options))
         .awaitReady(PATIENCE);
     return address;
   }
@@ -338,7 +338,19 @@ public final class HostGroup implements AutoCloseable {
     startService(host);
   }
 
+  /** The same for every host. */
+  public void bootAll() throws IOException, InterruptedException {
+    for (String host : names) {
+      boot(host);
+    }
+  }
+
   // ---- what vmft status says -------------------------------------------------------------------
+
+  /** The arbiter's records, as soon as it answers. */
+  public Fleet fleet() throws InterruptedException {
+    return awaitFleet("the arbiter did not answer", any -> true);
+  }
 
   /** Waits until the arbiter's records are as wanted. */
   public Fleet awaitFleet(String problem, Predicate<Fleet> wanted) throws InterruptedException {

@@ -60,7 +60,7 @@ public final class Lab {
 
   /** Runs a command of the script, such as {@code cut a}. */
   public static void run(String... command) throws IOException, InterruptedException {
-    Programs.output(new ProcessBuilder(Programs.concat(List.of(SCRIPT), List.of(command))));
+    Programs.output(new ProcessBuilder(Programs.concat(List.of(SCRIPT), command)));
   }
 
   /** Freezes hosts at the same moment, as far as their processes can tell. */

@@ -3,6 +3,7 @@ package vmft.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +48,7 @@ public final class Programs {
     // Some tools are in /usr/sbin, which is not in every user's PATH.
     String path = System.getenv().getOrDefault("PATH", "/usr/bin:/bin") + ":/usr/sbin:/sbin";
     List<String> env = List.of("env", "PATH=" + path, "LC_ALL=C");
-    Outcome outcome = attempt(new ProcessBuilder(concat(env, List.of(command))));
+    Outcome outcome = attempt(new ProcessBuilder(concat(env, command)));
     if (outcome.exitCode == NOT_FOUND && PACKAGES.containsKey(command[0])) {
       throw new IOException(
           command[0] + " is not installed; install the package " + PACKAGES.get(command[0]));
@@ -80,8 +81,20 @@ public final class Programs {
     return attempt(program).ofSuccess();
   }
 
+  /** The text of a script or program among the resources beside a class. */
+  public static String source(Class<?> beside, String name) throws IOException {
+    try (InputStream text = beside.getResourceAsStream(name)) {
+      return new String(text.readAllBytes(), UTF_8);
+    }
+  }
+
   /** Joins two parts of a command line. */
   public static List<String> concat(List<String> first, List<String> second) {
     return Stream.concat(first.stream(), second.stream()).toList();
+  }
+
+  /** Appends words to a command line. */
+  public static List<String> concat(List<String> first, String... more) {
+    return concat(first, List.of(more));
   }
 }

@@ -38,7 +38,7 @@ final class Pinger implements AutoCloseable {
 
   /** Lets hosts run a machine on this switch, and returns when it is protected and answers. */
   void up(HostGroup hosts, String... arguments) throws IOException, InterruptedException {
-    hosts.up("a", Programs.concat(List.of(arguments), List.of(switchOption())));
+    hosts.up("a", Programs.concat(List.of(arguments), switchOption()));
     awaitAnswer(TIMEOUT);
   }
 

@@ -1,9 +1,6 @@
 package vmft.bench;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -114,11 +111,11 @@ enum Service {
 
   /** What to type on the guest's console to start an application; otherwise empty. */
   String startCommands() throws IOException {
-    return isApplication()
-        ? "cat >/tmp/start <<'SCRIPT'\n"
-            + resource("applications/" + lowerCase())
-            + "SCRIPT\n(sh /tmp/start || poweroff -f) &"
-        : "";
+    if (!isApplication()) {
+      return "";
+    }
+    String script = Programs.source(Service.class, "applications/" + lowerCase() + ".sh");
+    return "cat >/tmp/start <<'SCRIPT'\n" + script + "SCRIPT\n(sh /tmp/start || poweroff -f) &";
   }
 
   int guestPort() {
@@ -142,16 +139,10 @@ enum Service {
   /** The program and arguments that run its script. */
   List<String> script(String password, Object... arguments) throws IOException {
     String scheme = this == TLS ? "https" : "http";
-    String text = resource(client().lowerCase());
+    String text = Programs.source(Service.class, client().lowerCase() + ".sh");
     return Programs.concat(
         List.of("env", "PASSWORD=" + password, "SCHEME=" + scheme, "sh", "-c", text, lowerCase()),
         Stream.of(arguments).map(Object::toString).toList());
-  }
-
-  private static String resource(String name) throws IOException {
-    try (InputStream script = Service.class.getResourceAsStream(name + ".sh")) {
-      return new String(script.readAllBytes(), UTF_8);
-    }
   }
 
   /** How many requests a client has made that was given both limits. wrk heeds the time. */

@@ -13,6 +13,7 @@ import vmft.cluster.ClusterException;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.control.ReplicaReport;
+import vmft.demo.kv.KvClient;
 import vmft.event.Event;
 import vmft.host.commands.Checkup;
 import vmft.replica.Milestone;
@@ -66,7 +67,7 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
   private static void askThroughBackupsHost(Checkup machine)
       throws IOException, InterruptedException {
     HostAndPort port = new HostAndPort(machine.machine().backup().orElseThrow().host(), KV_PORT);
-    var unused = new PublishedKv(port, RETRY_DATAGRAM_AFTER).addOne(micros());
+    var unused = KvClient.addOne(port, RETRY_DATAGRAM_AFTER, micros());
   }
 
   private void measure(String contender, HostGroup hosts, Client client)

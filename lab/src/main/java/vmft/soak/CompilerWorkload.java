@@ -1,9 +1,6 @@
 package vmft.soak;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,7 +66,8 @@ final class CompilerWorkload extends Workload {
 
   /** Opens the shells. */
   CompilerWorkload(Debian debian, Path folder) throws IOException, InterruptedException {
-    source = Files.writeString(folder.resolve(JAVA_SOURCE), source(JAVA_SOURCE));
+    source =
+        Files.writeString(folder.resolve(JAVA_SOURCE), Programs.source(getClass(), JAVA_SOURCE));
     for (Language language : Language.values()) {
       shells.put(language, open(debian));
     }
@@ -86,13 +84,7 @@ final class CompilerWorkload extends Workload {
   /** Puts the programs on the guest's disk. */
   static void install(Ext4Image disk) throws IOException, InterruptedException {
     for (String name : SOURCES) {
-      disk.write(FOLDER + name, source(name), "rw-r--r--");
-    }
-  }
-
-  static String source(String name) throws IOException {
-    try (InputStream in = CompilerWorkload.class.getResourceAsStream(name)) {
-      return new String(in.readAllBytes(), UTF_8);
+      disk.write(FOLDER + name, Programs.source(CompilerWorkload.class, name), "rw-r--r--");
     }
   }
 

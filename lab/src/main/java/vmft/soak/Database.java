@@ -29,6 +29,8 @@ final class Database implements GuestService.Measured {
   static final String GUEST = "linux-postgresql";
   static final String NAME = "db";
   static final int PORT = 5432;
+  static final String VOLUME = "--volume=/data:256M";
+  static final String PUBLISH = "--publish=" + PORT + ":" + PORT;
 
   private static final Pattern PASSWORD =
       Pattern.compile("password of the user postgres is (\\w+)");
@@ -85,6 +87,11 @@ final class Database implements GuestService.Measured {
     Programs.output(client(address.get(), "pgbench", "--initialize", "--init-steps=dtGp"));
   }
 
+  /** The arguments of {@code up} for the machine {@value #NAME}. */
+  static List<String> machine(Path guest, String... options) {
+    return Programs.concat(List.of(guest.toString(), "--name=" + NAME), options);
+  }
+
   /** The database of the detached machine {@value #NAME}. */
   static Database on(HostGroup hosts, Supplier<HostAndPort> address)
       throws IOException, InterruptedException {
@@ -101,11 +108,12 @@ final class Database implements GuestService.Measured {
    * after six minutes, which is longer than any series of power cuts.
    */
   private ProcessBuilder client(HostAndPort server, String... command) {
-    List<String> line = new ArrayList<>(List.of(command));
-    line.add(
+    String connection =
         "host=%s port=%s user=postgres dbname=postgres sslmode=disable gssencmode=disable keepalives_idle=2 keepalives_interval=3 keepalives_count=120"
-            .formatted(server.host(), server.port()));
-    ProcessBuilder client = new ProcessBuilder(line).directory(folder.toFile());
+            .formatted(server.host(), server.port());
+    ProcessBuilder client =
+        new ProcessBuilder(Programs.concat(List.of(command), connection))
+            .directory(folder.toFile());
     client.environment().put("PGPASSWORD", password);
     return client;
   }

@@ -12,10 +12,14 @@ import vmft.core.Failure;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.Proof;
+import vmft.picture.PictureData.Check;
 
 /** A soak test that builds its guests while it can reach a mirror, and then enters a lab. */
 abstract class LabSoak extends Demo {
   static final Path HOME = Path.of(System.getenv().getOrDefault("VMFT_HOME", "."));
+
+  private record Results(boolean verdict, List<Check> checks) implements Result {}
 
   /** Runs again in the lab, where it finds everything cached. */
   protected abstract void buildGuests() throws IOException, InterruptedException;
@@ -46,6 +50,11 @@ abstract class LabSoak extends Demo {
     } catch (IOException e) {
       throw new VmftException(Failure.MISSING, "cannot start tools/lab: " + e.getMessage(), e);
     }
+  }
+
+  /** Prints the proof and the verdict of a run that has no figures. */
+  final Result conclude(Proof proof, String claim) {
+    return new Results(screen.conclude(proof, claim), proof.checks());
   }
 
   /** Caches what {@code up} needs for these options {@code --package=NAME}. */

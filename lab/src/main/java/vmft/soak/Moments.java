@@ -86,12 +86,7 @@ record Moments(HostGroup hosts, boolean durable, int stretch, Random random) {
     if (aim != Aim.TAKEOVER) {
       return new Moment(phase().orElse("while no replica answers"));
     }
-    String primary =
-        hosts
-            .awaitFleet("the arbiter did not answer", fleet -> true)
-            .machine(Database.NAME)
-            .holder()
-            .host();
+    String primary = hosts.fleet().machine(Database.NAME).holder().host();
     return new Moment("around a takeover", Optional.of(primary), random.nextInt(MAX_LEAD_MILLIS));
   }
 

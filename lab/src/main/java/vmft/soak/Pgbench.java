@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -76,6 +77,11 @@ final class Pgbench {
     return error.isEmpty() && process.exitCode().orElse(0) == 0
         ? ""
         : "through %s: %s".formatted(address, error);
+  }
+
+  /** The same for several runs. */
+  static String firstBroken(Collection<Pgbench> runs) {
+    return runs.stream().map(Pgbench::broken).filter(it -> !it.isEmpty()).findFirst().orElse("");
   }
 
   /** Those that it has written to its log, in the order of their ends. */

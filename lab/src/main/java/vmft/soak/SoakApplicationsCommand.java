@@ -1,7 +1,6 @@
 package vmft.soak;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,7 +16,6 @@ import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.demo.scenario.Proof;
 import vmft.host.commands.Checkup;
-import vmft.picture.PictureData.Check;
 
 /** {@code vmft soak applications}: the connections of real programs outlive every host. */
 @Command(
@@ -40,8 +38,6 @@ public final class SoakApplicationsCommand extends LabSoak {
       defaultValue = "1",
       description = "How often each host loses power (default ${DEFAULT-VALUE}).")
   private int times;
-
-  private record Results(boolean verdict, List<Check> checks) implements Result {}
 
   @Override
   protected void checkOptions() {
@@ -90,33 +86,20 @@ public final class SoakApplicationsCommand extends LabSoak {
           rows + " rows");
       clients.audit(proof);
     }
-    return new Results(
-        screen.conclude(proof, "no connection broke in " + cuts + " power cuts"), proof.checks());
+    return conclude(proof, "no connection broke in " + cuts + " power cuts");
   }
 
   private Database startMachines(HostGroup hosts) throws IOException, InterruptedException {
     Path script = hosts.folder().resolve("brokers.sh");
-    try (InputStream resource = getClass().getResourceAsStream("brokers.sh")) {
-      Files.copy(resource, script);
-    }
+    Files.writeString(script, Programs.source(getClass(), "brokers.sh"));
     hosts.use(withOwnCache());
     hosts.startAll();
     List<String> brokers =
-        List.of(
-            "brokers",
-            "--address=" + BROKERS_ADDRESS,
-            "--copy=" + script + ":/",
-            "--",
-            "sh",
-            "/brokers.sh");
-    screen.line(hosts.up("a", Programs.concat(PACKAGES, brokers)));
-    List<String> database =
-        List.of(
-            Database.requireGuest().toString(),
-            "--name=" + Database.NAME,
-            "--volume=/data:256M",
-            "--address=" + Lab.GUEST_ADDRESS);
-    screen.line(hosts.up("b", database));
+        Programs.concat(
+            PACKAGES, "brokers", "--address=" + BROKERS_ADDRESS, "--copy=" + script + ":/");
+    screen.line(hosts.up("a", Programs.concat(brokers, "--", "sh", "/brokers.sh")));
+    String address = "--address=" + Lab.GUEST_ADDRESS;
+    screen.line(hosts.up("b", Database.machine(Database.requireGuest(), Database.VOLUME, address)));
     return Database.on(hosts, () -> new HostAndPort(Lab.GUEST_ADDRESS, Database.PORT));
   }
 

@@ -60,8 +60,8 @@ public final class SoakBackupsCommand extends Demo {
         if (round == times + 1) {
           screen.line(hosts.up("a", List.of(Database.NAME, "--backups=2")));
         }
-        screen.line(
-            "%5d  %s".formatted(round, round <= times ? five.drainAndLoseOne() : five.loseTwo()));
+        String fault = round <= times ? five.drainAndLoseOne() : five.loseTwo();
+        screen.line("%5d  %s".formatted(round, fault));
         client.awaitCommits();
       }
       Proof proof = new Proof();
@@ -75,11 +75,9 @@ public final class SoakBackupsCommand extends Demo {
   }
 
   private List<String> machine(HostAndPort network) {
-    List<String> options =
-        new ArrayList<>(
-            List.of(guest.toString(), "--name=" + Database.NAME, "--switch=" + network));
+    List<String> options = new ArrayList<>(Database.machine(guest, "--switch=" + network));
     if (volume) {
-      options.add("--volume=/data:256M");
+      options.add(Database.VOLUME);
     }
     if (durable) {
       options.add("--durable");

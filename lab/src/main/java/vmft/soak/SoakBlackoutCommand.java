@@ -1,7 +1,6 @@
 package vmft.soak;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -114,13 +113,8 @@ public final class SoakBlackoutCommand extends Demo {
           launcher == null ? HostGroup.withJava() : HostGroup.withLauncher(launcher);
       hosts.use(arguments -> Programs.concat(environment, release.apply(arguments)));
       hosts.startAll(hostOptions.stream().map(it -> "--" + it).toArray(String[]::new));
-      List<String> up =
-          List.of(
-              guest.toString(),
-              "--name=" + Database.NAME,
-              "--durable",
-              "--volume=/data:512M",
-              "--memory=" + (MEMORY_MIB + fillMiB + fillMiB / 8));
+      String memory = "--memory=" + (MEMORY_MIB + fillMiB + fillMiB / 8);
+      List<String> up = Database.machine(guest, "--durable", "--volume=/data:512M", memory);
       screen.line(hosts.up("a", Programs.concat(up, Lab.ON_BRIDGE)));
       try (WaitingClients clients = new WaitingClients(hosts, fillMiB)) {
         PowerCuts power = new PowerCuts(clients, new Moments(hosts, true, stretch, random));
@@ -146,9 +140,7 @@ public final class SoakBlackoutCommand extends Demo {
   /** Returns a library that turns the syncs of stores' logs off. */
   private Path compileSkipSync() throws IOException, InterruptedException {
     Path source = folder.resolve("skip-sync.c");
-    try (InputStream text = SoakBlackoutCommand.class.getResourceAsStream("skip-sync.c")) {
-      Files.copy(text, source);
-    }
+    Files.writeString(source, Programs.source(getClass(), "skip-sync.c"));
     Path library = folder.resolve("skip-sync.so").toAbsolutePath();
     Programs.run("cc", "-shared", "-fPIC", "-o", library.toString(), source.toString());
     return library;

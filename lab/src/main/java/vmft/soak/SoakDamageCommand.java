@@ -69,11 +69,7 @@ public final class SoakDamageCommand extends Demo implements FaultLoop.Clients {
 
     try (HostGroup group = new HostGroup(folder, HostGroup.Site.LAB).startAll()) {
       hosts = group;
-      String port = "--publish=%d:%<d".formatted(Database.PORT);
-      screen.line(
-          hosts.up(
-              "a",
-              List.of(guest.toString(), "--name=" + Database.NAME, "--volume=/data:256M", port)));
+      screen.line(hosts.up("a", Database.machine(guest, Database.VOLUME, Database.PUBLISH)));
       database = Database.on(hosts, () -> new HostAndPort("a", Database.PORT));
       for (String host : HostGroup.NAMES) {
         clients.add(database.load(new HostAndPort(host, Database.PORT), 1));
@@ -133,9 +129,8 @@ public final class SoakDamageCommand extends Demo implements FaultLoop.Clients {
 
   @Override
   public void check(Proof proof) {
-    List<String> broken =
-        clients.stream().map(Pgbench::broken).filter(it -> !it.isEmpty()).toList();
-    proof.checkNo(broken, "no transaction failed", clients.size() + " connections");
+    proof.checkNo(
+        Pgbench.firstBroken(clients), "no transaction failed", clients.size() + " connections");
   }
 
   @Override

@@ -1,7 +1,6 @@
 package vmft.soak;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,7 +18,6 @@ import vmft.cluster.Programs;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.demo.scenario.Proof;
-import vmft.picture.PictureData.Check;
 
 /** {@code vmft soak examples}: the commands of examples/README.md, word for word. */
 @Command(
@@ -47,8 +45,6 @@ public final class SoakExamplesCommand extends LabSoak {
   private final Proof proof = new Proof();
   private List<String> manual;
   private Path client;
-
-  private record Results(boolean verdict, List<Check> checks) implements Result {}
 
   @Override
   protected void checkOptions() {
@@ -96,9 +92,7 @@ public final class SoakExamplesCommand extends LabSoak {
   @Override
   protected Result run() throws IOException, InterruptedException {
     client = folder.resolve("example-client.sh");
-    try (InputStream resource = getClass().getResourceAsStream("example-client.sh")) {
-      Files.copy(resource, client);
-    }
+    Files.writeString(client, Programs.source(getClass(), "example-client.sh"));
     try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_DISKS)) {
       hosts.use(withOwnCache());
       hosts.startAll();
@@ -110,9 +104,7 @@ public final class SoakExamplesCommand extends LabSoak {
       stop(hosts);
       blackout(hosts);
     }
-    return new Results(
-        screen.conclude(proof, "the notes of " + String.join(", ", names) + " have survived"),
-        proof.checks());
+    return conclude(proof, "the notes of " + String.join(", ", names) + " have survived");
   }
 
   private void takeover(HostGroup hosts) throws IOException, InterruptedException {
@@ -141,9 +133,7 @@ public final class SoakExamplesCommand extends LabSoak {
     hosts.awaitProtection();
     store("blackout");
     hosts.cutPower();
-    for (String host : HostGroup.NAMES) {
-      hosts.boot(host);
-    }
+    hosts.bootAll();
     audit("blackout");
     hosts.awaitProtection();
   }

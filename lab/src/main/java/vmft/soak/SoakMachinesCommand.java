@@ -9,11 +9,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.bench.Proc;
 import vmft.bench.Proc.Cost;
-import vmft.bench.PublishedKv;
 import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
+import vmft.demo.kv.KvClient;
 import vmft.demo.scenario.Demo;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
@@ -132,7 +132,7 @@ public final class SoakMachinesCommand extends Demo {
   }
 
   private static Map<String, Long> terms(HostGroup hosts) throws InterruptedException {
-    return hosts.awaitFleet("the arbiter did not answer", any -> true).machines().values().stream()
+    return hosts.fleet().machines().values().stream()
         .collect(Collectors.toMap(MachineRecord::name, MachineRecord::term));
   }
 
@@ -155,7 +155,8 @@ public final class SoakMachinesCommand extends Demo {
   private boolean countUpTo(long value) throws IOException, InterruptedException {
     boolean kept = true;
     for (int port = FIRST_PORT; port < FIRST_PORT + count; port++) {
-      kept &= new PublishedKv(new HostAndPort(CLIENTS, port)).addOne(value) == value;
+      HostAndPort machine = new HostAndPort(CLIENTS, port);
+      kept &= KvClient.addOne(machine, KvClient.PUBLISHED_RETRY_AFTER, value) == value;
     }
     return kept;
   }

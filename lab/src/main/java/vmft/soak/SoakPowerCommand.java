@@ -128,9 +128,7 @@ public final class SoakPowerCommand extends Demo {
   }
 
   private void boot(HostGroup hosts) throws IOException, InterruptedException {
-    for (String host : HostGroup.NAMES) {
-      hosts.boot(host);
-    }
+    hosts.bootAll();
     String publish = published + ":" + (database ? Database.PORT : Bank.PORT + "/udp");
     hosts.start(
         ForegroundMachine.THIRD, List.of("switch", "--listen=" + network, "--publish=" + publish));

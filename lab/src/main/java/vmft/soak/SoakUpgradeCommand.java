@@ -7,7 +7,6 @@ import static vmft.soak.ForegroundMachine.THIRD;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -120,15 +119,8 @@ public final class SoakUpgradeCommand extends Demo {
    * @return the longest pause before that, in milliseconds
    */
   private double upgradeDetached() throws IOException, InterruptedException {
-    List<String> up =
-        new ArrayList<>(
-            List.of(
-                guest.toString(), "--name=" + Database.NAME, "--volume=/data:" + DISK_MIB + "M"));
-    up.addAll(Lab.ON_BRIDGE);
-    if (durable) {
-      up.add("--durable");
-    }
-    screen.line(hosts.startAll().up("a", up));
+    List<String> up = Programs.concat(Database.machine(guest, Database.VOLUME), Lab.ON_BRIDGE);
+    screen.line(hosts.startAll().up("a", durable ? Programs.concat(up, "--durable") : up));
     database = Database.on(hosts, () -> new HostAndPort(Lab.GUEST_ADDRESS, Database.PORT));
     database.work();
     hosts.use(HostGroup.withJava());
@@ -140,9 +132,7 @@ public final class SoakUpgradeCommand extends Demo {
     double pause = database.finishWork().pauseMillis();
     database.work();
     hosts.cutPower();
-    for (String host : HostGroup.NAMES) {
-      hosts.boot(host);
-    }
+    hosts.bootAll();
     database.awaitAnswer();
     screen.progress("the machine is back after a power cut of all hosts");
     return pause;
@@ -181,7 +171,7 @@ public final class SoakUpgradeCommand extends Demo {
         separate
             ? List.of(
                 append + " vmft.address=" + Lab.GUEST_ADDRESS + "/24", "--bridge=" + Lab.BRIDGE)
-            : List.of(append, "--publish=%d:%<d".formatted(Database.PORT), disk(THIRD)));
+            : List.of(append, Database.PUBLISH, disk(THIRD)));
   }
 
   private static String disk(String host) {

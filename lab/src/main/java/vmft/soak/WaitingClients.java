@@ -10,11 +10,11 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
-import vmft.bench.PublishedKv;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Await;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
+import vmft.demo.kv.KvClient;
 import vmft.demo.linux.RedisClient;
 import vmft.demo.scenario.ClientThreads;
 import vmft.demo.scenario.Proof;
@@ -178,7 +178,7 @@ final class WaitingClients implements GuestService, AutoCloseable {
     private void add() throws IOException, InterruptedException {
       long next = confirmed.get() + 1;
       String host = HostGroup.NAMES.get((int) (next % HostGroup.NAMES.size()));
-      long sum = new PublishedKv(new HostAndPort(host, PORT)).addOne(next);
+      long sum = KvClient.addOne(new HostAndPort(host, PORT), KvClient.PUBLISHED_RETRY_AFTER, next);
       if (sum != next) {
         throw new IOException("write %d gave the sum %d".formatted(next, sum));
       }

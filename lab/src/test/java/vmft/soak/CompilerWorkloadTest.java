@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.cluster.Programs;
 
 @Tag("slow")
 class CompilerWorkloadTest {
@@ -17,8 +18,8 @@ class CompilerWorkloadTest {
   @Test
   void programsAgreeWhateverTheirLanguage() throws IOException, InterruptedException {
     Path java =
-        Files.writeString(folder.resolve("Work.java"), CompilerWorkload.source("Work.java"));
-    Path c = Files.writeString(folder.resolve("work.c"), CompilerWorkload.source("work.c"));
+        Files.writeString(folder.resolve("Work.java"), Programs.source(getClass(), "Work.java"));
+    Path c = Files.writeString(folder.resolve("work.c"), Programs.source(getClass(), "work.c"));
     Path program = folder.resolve("work");
     print("cc", "-O2", "-ffp-contract=off", "-o", program.toString(), c.toString(), "-lm");
     String fromJava =

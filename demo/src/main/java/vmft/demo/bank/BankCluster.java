@@ -52,7 +52,7 @@ public final class BankCluster implements AutoCloseable {
   /** Starts the backup of a bank that uses the disk, with further options for both replicas. */
   public Pair startBackup(Path folder, boolean traced, String... options)
       throws IOException, InterruptedException {
-    List<String> all = Programs.concat(List.of("--disk", disk.uri()), List.of(options));
+    List<String> all = Programs.concat(List.of("--disk", disk.uri()), options);
     return new Pair(cluster, folder, new Pair.Settings("bank", false, traced, all));
   }
 

@@ -1,5 +1,7 @@
 package vmft.demo.bank;
 
+import static vmft.nbd.store.FileStore.isZero;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -233,14 +235,5 @@ public record BankImage(
     CRC32 crc = new CRC32();
     crc.update(bytes.duplicate().position(offset));
     return (int) crc.getValue();
-  }
-
-  private static boolean isZero(ByteBuffer bytes) {
-    for (int at = 0; at < bytes.limit(); at++) {
-      if (bytes.get(at) != 0) {
-        return false;
-      }
-    }
-    return true;
   }
 }

@@ -45,7 +45,6 @@ import vmft.protocol.Roster;
           + " packets that the switch captured. Ctrl-C ends all processes."
     })
 public final class DemoCommand extends FailoverDemo {
-
   @Option(
       names = "--by-hand",
       description = "Print the commands to do the same by hand, in eight terminals.")

@@ -201,9 +201,7 @@ public final class DemoShopCommand extends Demo {
     }
     screen.progress("a, b and c are off after %d orders", customers.confirmedOrders());
     long start = System.nanoTime();
-    for (String host : HostGroup.NAMES) {
-      hosts.boot(host);
-    }
+    hosts.bootAll();
     for (String host : HostGroup.NAMES) {
       customers.connect(host);
     }

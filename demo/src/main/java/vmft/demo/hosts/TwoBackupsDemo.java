@@ -77,8 +77,7 @@ public record TwoBackupsDemo(Path folder, Screen screen, int clientCount, long s
     five.hosts().cutPower(host);
     screen.progress("KILLED: host %s, with the primary", host);
     five.requireSurvival(before, List.of(host));
-    MachineRecord after =
-        five.hosts().awaitFleet("the arbiter did not answer", fleet -> true).machine(before.name());
+    MachineRecord after = five.hosts().fleet().machine(before.name());
     screen.progress(
         "%s has taken over%s",
         after.holder().host(),

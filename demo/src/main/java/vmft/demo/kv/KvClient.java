@@ -1,9 +1,11 @@
 package vmft.demo.kv;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.Optional;
+import vmft.channel.HostAndPort;
 import vmft.check.History;
 import vmft.check.Operation;
 import vmft.check.Operation.Answer;
@@ -30,6 +32,8 @@ public final class KvClient extends UdpClient {
   static final int RESPONSE_BYTES = 37;
   private static final int MAGIC = 0x0031564b; // "KV1" and a zero byte
 
+  private static final long ONLY_CLIENT = 1;
+
   private final History history;
 
   KvClient(HostStack host, long id, Duration retryAfter, Duration timeout, History history) {
@@ -50,7 +54,19 @@ public final class KvClient extends UdpClient {
     return operation;
   }
 
-  public static byte[] encode(long client, long sequence, Request request) {
+  /**
+   * As the only client behind a published port, adds one to a number in the guest's memory, and
+   * returns the sum.
+   *
+   * @param sequence must grow with each call; the guest recognizes a repeated request by it
+   */
+  public static long addOne(HostAndPort port, Duration retryAfter, long sequence)
+      throws IOException, InterruptedException {
+    byte[] request = encode(ONLY_CLIENT, sequence, new Request(Kind.ADD, 0, 1, 0));
+    return sendTo(port, retryAfter, request, it -> decode(it, ONLY_CLIENT, sequence)).value();
+  }
+
+  static byte[] encode(long client, long sequence, Request request) {
     return ByteBuffer.allocate(REQUEST_BYTES)
         .order(ByteOrder.LITTLE_ENDIAN)
         .putInt(MAGIC)
@@ -64,7 +80,7 @@ public final class KvClient extends UdpClient {
   }
 
   /** Empty unless the payload is a valid response to this request of this client. */
-  public static Optional<Answer> decode(byte[] payload, long client, long sequence) {
+  static Optional<Answer> decode(byte[] payload, long client, long sequence) {
     if (payload.length != RESPONSE_BYTES) {
       return Optional.empty();
     }

@@ -58,6 +58,6 @@ public final class Debian {
             + server.port()
             + " root@"
             + server.host();
-    return Programs.concat(List.of(ssh.split(" ")), List.of(arguments));
+    return Programs.concat(List.of(ssh.split(" ")), arguments);
   }
 }

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -14,7 +13,6 @@ import vmft.core.Folders;
 
 /** A raw disk image with an ext4 file system, used through the tools of e2fsprogs. */
 public record Ext4Image(Path file) {
-
   /** What e2fsck -n prints about a file system that was not unmounted. */
   private static final String NEEDS_RECOVERY = "skipping journal recovery";
 
@@ -28,10 +26,8 @@ public record Ext4Image(Path file) {
   /** Creates a file system, with further options for mke2fs. */
   static Ext4Image create(Path file, int mib, String... options)
       throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>(List.of("mke2fs", "-q", "-F", "-t", "ext4"));
-    command.addAll(List.of(options));
-    command.addAll(List.of(file.toString(), mib + "M"));
-    Programs.run(command.toArray(String[]::new));
+    List<String> mke2fs = Programs.concat(List.of("mke2fs", "-q", "-F", "-t", "ext4"), options);
+    Programs.run(Programs.concat(mke2fs, file.toString(), mib + "M").toArray(String[]::new));
     return new Ext4Image(file);
   }
 

@@ -1,10 +1,7 @@
 package vmft.soak.connections;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,22 +39,14 @@ public final class Servers {
 
   private static String build(UnaryOperator<List<String>> launcher, String... options)
       throws IOException, InterruptedException {
-    String output =
-        Programs.output(
-            new ProcessBuilder(
-                launcher.apply(Programs.concat(List.of("image"), List.of(options)))));
+    List<String> image = launcher.apply(Programs.concat(List.of("image"), options));
+    String output = Programs.output(new ProcessBuilder(image));
     return output.substring(output.lastIndexOf('\n') + 1);
-  }
-
-  static String script(String name) throws IOException {
-    try (InputStream script = Servers.class.getResourceAsStream(name)) {
-      return new String(script.readAllBytes(), UTF_8);
-    }
   }
 
   /** Writes the script, and a container image with it, into the folder of a run. */
   void install(Path folder) throws IOException, InterruptedException {
-    Files.writeString(Path.of(folder + SCRIPT), script("peer.py"));
+    Files.writeString(Path.of(folder + SCRIPT), Programs.source(Servers.class, "peer.py"));
     String commands =
         """
         cd "$0"

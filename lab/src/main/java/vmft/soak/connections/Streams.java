@@ -2,7 +2,6 @@ package vmft.soak.connections;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import vmft.cluster.HostGroup;
@@ -69,13 +68,20 @@ final class Streams {
   /** The same from each host. Loopback has other segment sizes and windows than a cable. */
   static void consumersOnHosts(Client client, String address)
       throws IOException, InterruptedException {
+    String script = Programs.source(Streams.class, "consumer.py");
     for (String host :
         client.target.isMachine() ? HostGroup.NAMES : List.of(client.target.home())) {
       Payload messages = client.payload(40_000);
-      List<String> command = new ArrayList<>(Lab.on(host));
-      command.addAll(List.of("python3", "-Sc", Servers.script("consumer.py"), address));
-      command.addAll(
-          List.of(Integer.toString(client.target.port()), Long.toString(messages.offset())));
+      String port = Integer.toString(client.target.port());
+      List<String> command =
+          Programs.concat(
+              Lab.on(host),
+              "python3",
+              "-Sc",
+              script,
+              address,
+              port,
+              Long.toString(messages.offset()));
       Programs.Outcome consumer = Programs.attempt(new ProcessBuilder(command), messages.bytes());
       if (consumer.exitCode() != 0) {
         throw new IOException("on " + host + ": " + consumer.lastLine());
