@@ -189,15 +189,12 @@ final class RandomProgram {
           default -> returnTo(i);
         }
       } else if (unit.length == 2) {
-        putHalf(unit.offset, random.nextInt(200) == 0 ? pick(0x9002, 0) : instructions.half());
+        int half = random.nextInt(200) == 0 ? pick(0x9002, 0) : instructions.half();
+        memory.putShort(unit.offset, (short) half);
       } else {
         write(unit.offset, random.nextInt(8) == 0 ? special(i) : instructions.word());
       }
     }
-  }
-
-  private void putHalf(int offset, int instruction) {
-    memory.putShort(offset, (short) instruction);
   }
 
   /** A jump, or an instruction that concerns the whole hart. */
@@ -235,6 +232,19 @@ final class RandomProgram {
     return 0x13 | rd << 7 | rd << 15 | value << 20;
   }
 
+  /** A sequence that stores a value of 2^size bytes at an offset of RAM. */
+  private void store(int at, int value, int offset, int size, int fence) {
+    int distance = offset - units.get(at).offset - 8;
+    write(
+        units.get(at).offset,
+        upper(SCRATCH, value),
+        lower(SCRATCH, value),
+        relative(SCRATCH_2, distance),
+        add(SCRATCH_2, distance),
+        word(0x23, 0, size, SCRATCH_2, SCRATCH, 0),
+        fence);
+  }
+
   /** Writes a new instruction over an old one. */
   private void overwriteCode(int at) {
     int chosen = near(at);
@@ -243,15 +253,8 @@ final class RandomProgram {
     }
     Unit target = units.get(chosen);
     int instruction = target.length == 4 ? instructions.word() : instructions.half();
-    int distance = target.offset - units.get(at).offset - 8;
-    write(
-        units.get(at).offset,
-        upper(SCRATCH, instruction),
-        lower(SCRATCH, instruction),
-        relative(SCRATCH_2, distance),
-        add(SCRATCH_2, distance),
-        word(0x23, 0, target.length / 2, SCRATCH_2, SCRATCH, 0),
-        FENCE_I);
+
+    store(at, instruction, target.offset, target.length / 2, FENCE_I);
   }
 
   /**
@@ -260,15 +263,8 @@ final class RandomProgram {
    */
   private void changePage(int at) {
     int entry = entry(DATA_PAGE + random.nextInt(4), dataFlags());
-    int distance = LEAVES + 8 * (DATA_PAGE + random.nextInt(4)) - units.get(at).offset - 8;
-    write(
-        units.get(at).offset,
-        upper(SCRATCH, entry),
-        lower(SCRATCH, entry),
-        relative(SCRATCH_2, distance),
-        add(SCRATCH_2, distance),
-        word(0x23, 0, 3, SCRATCH_2, SCRATCH, 0),
-        mix == Mix.EVERYTHING ? pick(SFENCE_VMA, NOP) : SFENCE_VMA);
+    int leaf = LEAVES + 8 * (DATA_PAGE + random.nextInt(4));
+    store(at, entry, leaf, 3, mix == Mix.EVERYTHING ? pick(SFENCE_VMA, NOP) : SFENCE_VMA);
   }
 
   /** Rotates a register in three instructions, and may use the results of the first two again. */
