@@ -28,7 +28,8 @@ class ClonedHostTest {
 
   @Test
   void cloneStartsNothingUntilItReplacesItsHost() throws Exception {
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK_WITH_TLS).startAll()) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK_WITH_TLS)) {
+      hosts.startAll();
       hosts.up("a", List.of("kv", "--durable"));
       hosts.type("b", "unprotect", "kv");
       MachineRecord before =

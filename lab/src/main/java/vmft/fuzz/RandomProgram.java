@@ -253,7 +253,6 @@ final class RandomProgram {
     }
     Unit target = units.get(chosen);
     int instruction = target.length == 4 ? instructions.word() : instructions.half();
-
     store(at, instruction, target.offset, target.length / 2, FENCE_I);
   }
 

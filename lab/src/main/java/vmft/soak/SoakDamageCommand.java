@@ -66,9 +66,8 @@ public final class SoakDamageCommand extends Demo implements FaultLoop.Clients {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-
-    try (HostGroup group = new HostGroup(folder, HostGroup.Site.LAB).startAll()) {
-      hosts = group;
+    try (HostGroup group = new HostGroup(folder, HostGroup.Site.LAB)) {
+      hosts = group.startAll();
       screen.line(hosts.up("a", Database.machine(guest, Database.VOLUME, Database.PUBLISH)));
       database = Database.on(hosts, () -> new HostAndPort("a", Database.PORT));
       for (String host : HostGroup.NAMES) {

@@ -90,7 +90,6 @@ public final class SoakHostsCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-
     List<String> addresses = bridge ? List.of(Lab.GUEST_ADDRESS) : HostGroup.NAMES;
     Supplier<HostAndPort> any =
         () ->

@@ -15,6 +15,7 @@ import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.demo.kv.KvClient;
 import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.Proof;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
 
@@ -88,7 +89,6 @@ public final class SoakMachinesCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-
     try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_DISKS)) {
       hosts.startAll(
           hostSilence == null ? new String[0] : new String[] {"--silence-limit=" + hostSilence});
@@ -123,10 +123,13 @@ public final class SoakMachinesCommand extends Demo {
       hosts.awaitProtection();
       double toProtection = report(back, VICTIM + " is back; all are PROTECTED");
       kept &= countUpTo(3);
-      boolean verdict = kept && disturbed == 0;
-      screen.verdict(
-          verdict,
-          "%d machines have kept their memory, and had no false takeover.".formatted(count));
+      Proof proof = new Proof();
+      proof.check(kept, "every machine has kept its memory", "three sums each");
+      proof.check(disturbed == 0, "no replica changed without a fault", disturbed + " did");
+      boolean verdict =
+          screen.conclude(
+              proof,
+              "%d machines have kept their memory, and had no false takeover.".formatted(count));
       return new Results(verdict, count, disturbed, each, toAnswer, toBackups, toProtection);
     }
   }

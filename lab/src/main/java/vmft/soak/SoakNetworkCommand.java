@@ -75,7 +75,6 @@ public final class SoakNetworkCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-
     try (HostGroup started = new HostGroup(folder, HostGroup.Site.LAB)) {
       hosts = started;
       HostAndPort network = hosts.startSwitch();

@@ -94,7 +94,6 @@ public final class SoakPowerCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-
     try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK)) {
       if (upgrade != null && !upgrade.isEmpty()) {
         hosts.use(ForegroundMachine.release(upgrade));

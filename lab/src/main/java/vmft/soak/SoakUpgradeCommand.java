@@ -91,7 +91,6 @@ public final class SoakUpgradeCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-
     try (HostGroup lab =
         new HostGroup(
             folder,
@@ -148,7 +147,6 @@ public final class SoakUpgradeCommand extends Demo {
   }
 
   private void startInForeground() throws IOException, InterruptedException {
-
     for (String host : separate ? REPLICAS : List.of(THIRD)) {
       String disk =
           "--disk=data=" + DiskServer.createImage(hosts.home(host).resolve("disk.img"), DISK_MIB);

@@ -43,7 +43,6 @@ public final class DemoBlackoutCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-
     try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK)) {
       hosts.use(arguments -> JavaCommand.of(Cluster.SMALL_JVM, arguments));
       HostAndPort network = hosts.startSwitch();
