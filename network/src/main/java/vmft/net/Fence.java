@@ -4,7 +4,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import vmft.core.MachineId;
@@ -45,9 +44,9 @@ final class Fence {
   private final Map<Integer, Term> terms = new HashMap<>();
 
   /** The newest holder of each machine, least recently shown first. */
-  private final Map<MachineId, Holder> holders = new LinkedHashMap<>();
+  private final Map<MachineId, Holder> holders = LruTable.byInsertion(MAX_MACHINES);
 
-  private final Map<MacAddress, Mailbox> mailboxes = new LinkedHashMap<>();
+  private final Map<MacAddress, Mailbox> mailboxes = LruTable.byInsertion(MAX_ADDRESSES);
 
   private record Holder(long term, int port) {}
 
@@ -79,7 +78,6 @@ final class Fence {
     terms.put(port, term);
     Holder before = holders.remove(term.machine());
     boolean newer = before == null || term.number() > before.term;
-    makeRoom(holders, MAX_MACHINES);
     holders.put(term.machine(), newer ? new Holder(term.number(), port) : before);
     return newer && before != null && before.port != port
         ? takeFrames(term.machine(), nowMillis)
@@ -115,7 +113,6 @@ final class Fence {
     Mailbox known = mailboxes.get(source);
     if (known == null || !known.machine.equals(term.machine())) {
       mailboxes.remove(source);
-      makeRoom(mailboxes, MAX_ADDRESSES);
       mailboxes.put(source, new Mailbox(term.machine()));
     }
     mailboxes.get(source).lastSpokeMillis = nowMillis;
@@ -135,12 +132,5 @@ final class Fence {
   /** Forgets the port, but not what its term said about the machine. */
   void detach(int port) {
     terms.remove(port);
-  }
-
-  /** Removes the oldest entry of a full map. */
-  private static <K, V> void makeRoom(Map<K, V> map, int capacity) {
-    if (map.size() == capacity) {
-      map.remove(map.keySet().iterator().next());
-    }
   }
 }

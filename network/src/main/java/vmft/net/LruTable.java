@@ -16,7 +16,16 @@ public final class LruTable {
    * @param forgotten receives each value that makes room; must not use the map
    */
   public static <K, V> Map<K, V> of(int capacity, Consumer<V> forgotten) {
-    return new LinkedHashMap<>(16, 0.75f, true) {
+    return table(capacity, /* byAccess= */ true, forgotten);
+  }
+
+  /** Forgets the entry that was added first, however it has been used since. */
+  public static <K, V> Map<K, V> byInsertion(int capacity) {
+    return table(capacity, /* byAccess= */ false, forgotten -> {});
+  }
+
+  private static <K, V> Map<K, V> table(int capacity, boolean byAccess, Consumer<V> forgotten) {
+    return new LinkedHashMap<>(16, 0.75f, byAccess) {
       @Override
       protected boolean removeEldestEntry(Map.Entry<K, V> eldest) {
         if (size() > capacity) {

@@ -1,6 +1,5 @@
 package vmft.net;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -79,11 +78,10 @@ public final class SwitchCore {
 
   /** The port behind which each address was last seen. */
   static final class MacTable {
-    private final int capacity;
     private final long lifetimeMillis;
 
     /** Least recently seen first. */
-    private final Map<MacAddress, Sighting> sightings = new LinkedHashMap<>();
+    private final Map<MacAddress, Sighting> sightings;
 
     private record Sighting(int port, long atMillis) {}
 
@@ -91,15 +89,12 @@ public final class SwitchCore {
      * @param capacity bounds memory when a host floods the switch with made-up addresses
      */
     MacTable(int capacity, long lifetimeMillis) {
-      this.capacity = capacity;
+      this.sightings = LruTable.byInsertion(capacity);
       this.lifetimeMillis = lifetimeMillis;
     }
 
     void learn(MacAddress address, int port, long nowMillis) {
       sightings.remove(address);
-      if (sightings.size() == capacity) {
-        sightings.remove(sightings.keySet().iterator().next());
-      }
       sightings.put(address, new Sighting(port, nowMillis));
     }
 

@@ -1,13 +1,13 @@
 package vmft.net.host;
 
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import vmft.net.LruTable;
 import vmft.packet.ArpPacket;
 import vmft.packet.EthernetFrame;
 import vmft.packet.FrameSink;
@@ -31,7 +31,7 @@ public final class HostStack {
   private final AtomicInteger lastPing = new AtomicInteger();
 
   /** The ARP table, oldest entry first. Entries do not expire: hosts that move announce it. */
-  private final Map<Ipv4Address, MacAddress> neighbours = new LinkedHashMap<>();
+  private final Map<Ipv4Address, MacAddress> neighbours = LruTable.byInsertion(MAX_NEIGHBOURS);
 
   private volatile FrameSink link = frame -> false;
 
@@ -172,9 +172,6 @@ public final class HostStack {
     boolean forUs = packet.target().equals(address) && !packet.sender().equals(Ipv4Address.ANY);
     synchronized (neighbours) {
       if (forUs && !neighbours.containsKey(packet.sender())) {
-        if (neighbours.size() == MAX_NEIGHBOURS) {
-          neighbours.remove(neighbours.keySet().iterator().next());
-        }
         neighbours.put(packet.sender(), packet.senderMac());
         neighbours.notifyAll();
       } else {

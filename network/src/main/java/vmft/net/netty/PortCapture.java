@@ -31,14 +31,8 @@ final class PortCapture implements Closeable {
   private final PcapFile both;
   private final PcapFile sent;
   private final PcapFile fenced;
+  private final List<FileChannel> opened = new ArrayList<>();
   private boolean stopped;
-
-  private PortCapture(Path directory, PcapFile both, PcapFile sent, PcapFile fenced) {
-    this.directory = directory;
-    this.both = both;
-    this.sent = sent;
-    this.fenced = fenced;
-  }
 
   /**
    * Creates the directory and an empty list of ports.
@@ -56,34 +50,27 @@ final class PortCapture implements Closeable {
   }
 
   /** Creates or overwrites the files of a port. */
-  static PortCapture open(Path directory, int port) throws IOException {
-    List<PcapFile> files = new ArrayList<>();
+  PortCapture(Path directory, int port) throws IOException {
+    this.directory = directory;
     try {
-      for (String suffix : List.of("", "-sent", "-fenced")) {
-        files.add(create(directory, port, suffix));
-      }
-      return new PortCapture(directory, files.get(0), files.get(1), files.get(2));
+      both = create("port-" + port);
+      sent = create("port-" + port + "-sent");
+      fenced = create("port-" + port + "-fenced");
     } catch (IOException e) {
-      for (PcapFile file : files) {
-        file.close();
-      }
+      close();
       throw e;
     }
   }
 
-  private static PcapFile create(Path directory, int port, String suffix) throws IOException {
+  private PcapFile create(String name) throws IOException {
     FileChannel channel =
         FileChannel.open(
-            directory.resolve("port-" + port + suffix + ".pcap"),
+            directory.resolve(name + ".pcap"),
             StandardOpenOption.CREATE,
             StandardOpenOption.WRITE,
             StandardOpenOption.TRUNCATE_EXISTING);
-    try {
-      return new PcapFile(channel);
-    } catch (IOException e) {
-      channel.close();
-      throw e;
-    }
+    opened.add(channel);
+    return new PcapFile(channel);
   }
 
   /** Adds a line to {@code ports.txt} that says which host uses the port. */
@@ -130,12 +117,13 @@ final class PortCapture implements Closeable {
 
   @Override
   public void close() {
-    try (both;
-        sent;
-        fenced) {
-      stopped = true;
-    } catch (IOException e) {
-      LOG.warn("Capture may be incomplete: {}", Sockets.describe(e));
+    stopped = true;
+    for (FileChannel file : opened) {
+      try {
+        file.close();
+      } catch (IOException e) {
+        LOG.warn("Capture may be incomplete: {}", Sockets.describe(e));
+      }
     }
   }
 }

@@ -236,7 +236,7 @@ public final class SwitchServer implements AutoCloseable {
       LOG.warn("No port after {} is captured; restart the switch to capture more.", port);
     }
     try {
-      return Optional.of(PortCapture.open(captureDirectory.get(), port));
+      return Optional.of(new PortCapture(captureDirectory.get(), port));
     } catch (IOException e) {
       LOG.warn("Port {} is not captured: {}", port, Sockets.describe(e));
       return Optional.empty();
