@@ -58,7 +58,7 @@ test_end_to_end() {
 
 # classes_tagged TAG: separated by commas. Maven starts no JVM for a module without an included class; -Dtest overrides them.
 classes_tagged() {
-  grep -rlF --include='*Test.java' "@Tag(\"$1\")" "$VMFT_HOME"/*/src | sed 's|.*/src/test/java/||' | paste -sd,
+  grep -rlF --include='*Test.java' "Tag(\"$1\")" "$VMFT_HOME"/*/src | sed 's|.*/src/test/java/||' | paste -sd,
 }
 
 # run_suite NAME MAVEN-ARGUMENT...: the processes of these tests use the jars of the build, and their archive of classes.
@@ -91,6 +91,10 @@ test_one() {
   if (cd "$VMFT_HOME" && xargs grep -qF '@Tag(' <<<"$files"); then ensure_test_tools; fi
   if on_debian && [[ $class == BuildahTest ]]; then ensure buildah; fi
   prepare_tests
+  # Benchmarks and soak tests call the launcher, which would wait for this command's lock before it builds.
+  if grep -qE '^\./lab/.*/(bench|soak)/' <<<"$files" && (cd "$VMFT_HOME" && xargs grep -qF '@Tag(' <<<"$files"); then
+    build_stale guests java
+  fi
   export_test_command "$modules"
   maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest.without=none \
     test -Dtest="$1" "${@:2}" 9<&-

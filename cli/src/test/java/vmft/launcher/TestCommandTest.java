@@ -103,6 +103,17 @@ class TestCommandTest {
   }
 
   @Test
+  void benchmarkOfASingleTestFindsTheLauncherReady() throws Exception {
+    Path tests = Files.createDirectories(machine.clone.resolve("lab/src/test/java/vmft/bench"));
+    Files.writeString(tests.resolve("HostsTest.java"), "@Tag(\"%s\")".formatted("campaign"));
+    machine.withTestReport("HostsTest", "");
+
+    assertThat(machine.vmft("test", "HostsTest").exit()).isZero();
+
+    assertThat(machine.vmft("host").err()).doesNotContain("building");
+  }
+
+  @Test
   void ciRefusesSkippedTestsUnlessTheirClassMaySkip() throws Exception {
     assertThat(skipInCi("StateTest").exit()).isZero();
 
