@@ -206,7 +206,12 @@ public final class BenchCommand extends Subcommand {
     try (Workbench bench = new Workbench(repetitions, quick, this::report)) {
       for (Topic topic : chosen) {
         List<String> notes = conditions();
-        measure(topic, bench);
+        try {
+          measure(topic, bench);
+        } catch (ClusterException e) {
+          bench.keepLogs();
+          throw e;
+        }
         List<Section> measured = bench.takeSections(notes);
         sections.addAll(measured);
         if (!json) {

@@ -36,6 +36,7 @@ final class Workbench implements AutoCloseable {
   private final int repetitions;
   private final boolean quick;
   private final Map<String, Sheet> sheets = new LinkedHashMap<>();
+  private volatile boolean keepsLogs;
 
   /** One way to run a guest from power-on to power-off. */
   interface Contender {
@@ -186,9 +187,24 @@ final class Workbench implements AutoCloseable {
     }
   }
 
+  /** An error may name one of them. */
+  void keepLogs() {
+    keepsLogs = true;
+  }
+
   @Override
   public void close() throws IOException {
     cluster.close();
-    Folders.delete(folder);
+    if (!keepsLogs) {
+      Folders.delete(folder);
+      return;
+    }
+    try (Stream<Path> files = Files.walk(folder)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        if (!file.toString().endsWith(".log")) {
+          Files.deleteIfExists(file);
+        }
+      }
+    }
   }
 }
