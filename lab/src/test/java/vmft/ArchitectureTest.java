@@ -11,6 +11,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.io.ByteArrayOutputStream;
@@ -32,6 +33,7 @@ import vmft.host.records.MachineState;
  * <p>The first rules keep the core pure: a machine that reads a clock diverges from its backup, and
  * a protocol that does cannot be simulated.
  */
+@ArchTag("slow")
 @AnalyzeClasses(packages = "vmft", importOptions = DoNotIncludeTests.class)
 final class ArchitectureTest {
   private static final String[] PURE = {

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -114,6 +115,7 @@ class ExploreCommandTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"chaos", "pct"})
+  @Tag("slow")
   void findsDeadlockOfTwoLocks(String strategy) {
     String[] options = {
       "--strategy", strategy, "--smp", "2", "--seeds", "0..999", "--seconds", "0.05"

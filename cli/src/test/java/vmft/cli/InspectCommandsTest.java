@@ -261,6 +261,7 @@ class InspectCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void replayReportsFirstDifferenceAndNextCommand() throws IOException {
     Path wrong = folder.resolve("wrong");
     Path trace =

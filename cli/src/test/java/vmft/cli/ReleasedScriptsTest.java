@@ -118,6 +118,7 @@ class ReleasedScriptsTest {
   }
 
   @Test
+  @Tag("slow")
   void exploreRecordsAFailingRunThatBisectSearches() throws Exception {
     computer.run(0, "explore hello --memory 8 --seeds 1..2 --trace good.trace");
     assertThat(folder.resolve("good.trace")).doesNotExist();

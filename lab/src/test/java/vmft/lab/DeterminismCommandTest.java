@@ -8,6 +8,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.OptionalLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
@@ -34,6 +35,7 @@ class DeterminismCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void blamesLogWhenReplaysAgree() throws IOException {
     Path trace = folder.resolve("hello");
     assertThat(

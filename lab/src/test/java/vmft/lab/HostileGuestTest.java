@@ -6,6 +6,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -13,6 +14,7 @@ import vmft.cli.Main;
 import vmft.setup.Guests;
 
 /** A real guest with a driver that knows no rules, recorded and replayed. */
+@Tag("slow")
 class HostileGuestTest {
   @TempDir private Path folder;
 

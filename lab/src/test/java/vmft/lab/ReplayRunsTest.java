@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -19,6 +20,7 @@ import vmft.replay.DigestSchedule;
 import vmft.trace.TraceReader;
 import vmft.trace.TraceWriter;
 
+@Tag("slow")
 class ReplayRunsTest {
   @TempDir private Path folder;
 

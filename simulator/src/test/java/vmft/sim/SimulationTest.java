@@ -18,6 +18,12 @@ class SimulationTest {
   private static final int DAILY_SEEDS = 100;
 
   @Test
+  void firstSeedsPass() {
+    assertThat(runAll(0, 20)).allMatch(Report::passed);
+  }
+
+  @Test
+  @Tag("slow")
   void fixedSeedsPass() {
     List<Report> reports = runAll(0, SEEDS);
     assertThat(reports.stream().limit(100).map(Report::hash).distinct())

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +47,7 @@ import vmft.run.VolumeJoin;
 
 /** Machines with volumes fail over, and machines with any remote disk are saved and continued. */
 @Timeout(180)
+@Tag("slow")
 class VolumePairTest {
   private final LocalBank bank = new LocalBank();
   @TempDir private Path folder;

@@ -57,6 +57,12 @@ class FleetSimulationTest {
   }
 
   @Test
+  void firstFleetsPass() {
+    assertThat(LongStream.rangeClosed(1, 20).mapToObj(it -> run(it))).allMatch(Report::passed);
+  }
+
+  @Test
+  @Tag("slow")
   void fleetsKeepTheirPromises() {
     List<Report> reports = LongStream.rangeClosed(1, SEEDS).mapToObj(it -> run(it)).toList();
 

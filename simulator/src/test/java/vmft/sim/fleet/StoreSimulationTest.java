@@ -76,6 +76,7 @@ class StoreSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void blackoutsAloneBreakNothing() {
     assertThat(LongStream.range(0, 10).mapToObj(it -> blackouts(it, Bugs.NONE)))
         .allMatch(Report::passed);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -61,6 +62,7 @@ class VolumeSimulationTest {
     "TABLE_NOT_SYNCED, damage is reported only where there is some",
     "REVISION_FORGOTTEN, the last intact copy of a block is never overwritten"
   })
+  @Tag("slow")
   void plantedBugIsFound(VolumeBug bug, String promise) {
     assertThat(
             LongStream.range(0, 40 * SEEDS)
