@@ -44,6 +44,19 @@ class ReleaseToolTest {
   }
 
   @Test
+  void cachedReleaseOutlivesTheClone() throws Exception {
+    String commit =
+        machine.bash("git init -q && " + COMMIT + "old && git rev-parse HEAD").out().strip();
+    assertThat(release(commit).exit()).isZero();
+
+    Result head =
+        machine.bash(
+            "rm -rf .git && git -C ../home/.cache/vmft/releases/" + commit + " log --format=%H");
+
+    assertThat(head.out().strip()).isEqualTo(commit);
+  }
+
+  @Test
   void saysHowToGetMissingHistory() throws Exception {
     String commit = "a8f80d76d105b8fcfe0f7a4adaa80061c9bce5b9";
     refused(commit, "has no history to build vmft a8f80d7 from");
