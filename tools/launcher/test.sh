@@ -80,7 +80,7 @@ run_suite() {
   summarize_tests "$log" "$status"
 }
 
-# test_one CLASS[#METHOD] [MAVEN-OPTION]...: without jars.
+# test_one CLASS[#METHOD] [MAVEN-OPTION]...: most tests need no jars.
 test_one() {
   local class=${1%%#*} files modules
   files=$(cd "$VMFT_HOME" && find ./*/src -path "*/src/test/*/${class//.//}.java")
@@ -91,10 +91,8 @@ test_one() {
   if (cd "$VMFT_HOME" && xargs grep -qF '@Tag(' <<<"$files"); then ensure_test_tools; fi
   if on_debian && [[ $class == BuildahTest ]]; then ensure buildah; fi
   prepare_tests
-  # Benchmarks and soak tests call the launcher, which would wait for this command's lock before it builds.
-  if grep -qE '^\./lab/.*/(bench|soak)/' <<<"$files" && (cd "$VMFT_HOME" && xargs grep -qF '@Tag(' <<<"$files"); then
-    build_stale guests java
-  fi
+  # Such a test may call the launcher, which would wait for this command's lock before it builds.
+  if (cd "$VMFT_HOME" && xargs grep -qE '@Tag\("(campaign|end-to-end)' <<<"$files"); then build_stale guests java; fi
   export_test_command "$modules"
   maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest.without=none \
     test -Dtest="$1" "${@:2}" 9<&-

@@ -103,8 +103,8 @@ class TestCommandTest {
   }
 
   @Test
-  void benchmarkOfASingleTestFindsTheLauncherReady() throws Exception {
-    Path tests = Files.createDirectories(machine.clone.resolve("lab/src/test/java/vmft/bench"));
+  void singleCampaignTestFindsTheLauncherReady() throws Exception {
+    Path tests = Files.createDirectories(machine.clone.resolve("demo/src/test/java/vmft"));
     Files.writeString(tests.resolve("HostsTest.java"), "@Tag(\"%s\")".formatted("campaign"));
     machine.withTestReport("HostsTest", "");
 
