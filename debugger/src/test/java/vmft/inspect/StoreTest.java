@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import vmft.core.Version;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
 import vmft.log.MachineIdentity;
@@ -89,6 +90,7 @@ class StoreTest {
     return new Store.Parts(
         files(),
         Optional.empty(),
+        Version.ofTheBuild(),
         machine,
         guest,
         new StoreLimits(keep, 1 << 30, 0, 2_000, 1 << 30, 3),
@@ -494,6 +496,7 @@ class StoreTest {
               new Store.Parts(
                   files(),
                   Optional.of(volume),
+                  plain.release(),
                   plain.machine(),
                   plain.guestFiles(),
                   plain.limits(),

@@ -110,7 +110,12 @@ final class CheckpointWriter {
 
   private SnapshotHeader header(CheckpointName name, Checkpoint at, ConsoleTail console) {
     return SnapshotHeader.of(
-            name.toString(), name.millis(), parts.machine(), parts.guestFiles(), at)
+            name.toString(),
+            parts.release(),
+            name.millis(),
+            parts.machine(),
+            parts.guestFiles(),
+            at)
         .inStore(name.full(), console);
   }
 

@@ -1,7 +1,6 @@
 package vmft.store;
 
 import java.util.List;
-import vmft.core.Version;
 import vmft.store.Catalog.SyncMark;
 import vmft.store.LogRecord.Header;
 
@@ -113,7 +112,7 @@ final class LogWriter implements AutoCloseable {
     sync();
     byte[] seal = RecordCodec.encode(new LogRecord.Continued(), salt, bytes, synced);
     String replay = Header.replayOf(parts.machine());
-    Header header = new Header(Header.FORMAT, Version.ofTheBuild(), replay, bytes);
+    Header header = new Header(Header.FORMAT, parts.release(), replay, bytes);
     try (StoreFiles.Output old = file) {
       file = null;
       number++;

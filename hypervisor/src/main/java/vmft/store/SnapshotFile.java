@@ -13,6 +13,7 @@ import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Term;
+import vmft.core.Version;
 import vmft.core.VmftException;
 import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
@@ -82,7 +83,8 @@ public final class SnapshotFile {
       MachineSnapshot snapshot)
       throws IOException {
     SnapshotHeader header =
-        SnapshotHeader.of(id, System.currentTimeMillis(), machine, guestFiles, at);
+        SnapshotHeader.of(
+            id, Version.ofTheBuild(), System.currentTimeMillis(), machine, guestFiles, at);
     return DurableFile.replace(
         path,
         out -> {

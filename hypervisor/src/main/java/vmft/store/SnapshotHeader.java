@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.DataInput;
 import java.io.IOException;
 import vmft.core.Checksum;
-import vmft.core.Version;
 import vmft.device.StateWriter;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
@@ -52,10 +51,15 @@ public record SnapshotHeader(
 
   /** Describes a whole machine, as this release saves it. */
   static SnapshotHeader of(
-      String id, long millis, MachineIdentity machine, String guestFiles, Checkpoint at) {
+      String id,
+      String release,
+      long millis,
+      MachineIdentity machine,
+      String guestFiles,
+      Checkpoint at) {
     return new SnapshotHeader(
         id,
-        Version.ofTheBuild(),
+        release,
         millis,
         ImageIdentity.startingFrom(null, machine),
         GuestFiles.parse(guestFiles).withSnapshot(null).text(),

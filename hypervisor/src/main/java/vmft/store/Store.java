@@ -32,6 +32,7 @@ public final class Store {
   }
 
   /**
+   * @param release what the files name as their writer; see {@link vmft.core.Version#ofTheBuild}
    * @param machine as this release runs it
    * @param guestFiles see {@link vmft.image.GuestFiles#text}
    * @param rewrites writes full checkpoints, for which nobody waits
@@ -41,6 +42,7 @@ public final class Store {
   public record Parts(
       StoreFiles files,
       Optional<StoredVolume> volume,
+      String release,
       MachineIdentity machine,
       String guestFiles,
       StoreLimits limits,

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import vmft.core.Daemon;
+import vmft.core.Version;
 import vmft.host.records.Blueprint;
 import vmft.replica.Durability;
 import vmft.replica.Durability.Timing;
@@ -90,6 +91,7 @@ final class ReplicaStore implements AutoCloseable {
         new Store.Parts(
             files,
             machine.disk().forStore(),
+            Version.ofTheBuild(),
             machine.self(),
             machine.guestFiles(),
             StoreLimits.of(blueprint.keep(), (long) blueprint.memoryMiB() << 20),

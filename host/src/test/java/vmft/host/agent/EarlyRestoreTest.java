@@ -43,6 +43,7 @@ class EarlyRestoreTest {
           new Store.Parts(
               store,
               Optional.empty(),
+              header.vmftVersion(),
               header.identity(),
               header.guestFiles(),
               StoreLimits.of(Duration.ZERO, 0),

@@ -60,6 +60,9 @@ import vmft.store.StoreException;
  * for their threads.
  */
 final class DurableReplica extends SimReplica {
+  /** Not that of the build: its length moves the places where a power cut tears a file. */
+  private static final String RELEASE = "0.0.0-sim+" + "0".repeat(40);
+
   private static final long NANOS_PER_INSTRUCTION = 5 * MICROSECOND;
   private static final String ARBITER = "simulated";
   private static final MachineIdentity IDENTITY =
@@ -208,6 +211,7 @@ final class DurableReplica extends SimReplica {
         new Store.Parts(
             files,
             Optional.ofNullable(disk).map(it -> it.blocks),
+            RELEASE,
             IDENTITY,
             "",
             world.durables.limits(),
