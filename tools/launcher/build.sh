@@ -166,8 +166,8 @@ built_version() {
 
 # The stamp is created before the build starts, so files that are edited meanwhile count as changed.
 begin_stamp() {
-  mkdir -p "$STAMPS"
-  sources_of "$1" >"$STAMPS/$1.new"
+  { mkdir -p "$STAMPS" && sources_of "$1" >"$STAMPS/$1.new"; } 2>/dev/null ||
+    fail 3 "cannot write to $STAMPS; make room on its disk, and check who owns that folder"
 }
 
 finish_stamp() {

@@ -5,13 +5,14 @@
 # then repeats those that have failed.
 
 CAMPAIGN_RESULTS=$VMFT_HOME/target/campaigns
-INTERRUPTED=''
+INTERRUPTED='' CONTINUATION=''
 
 # campaigns_command [--list|--restart] [NAME]...: names may have wildcards.
 campaigns_command() {
   local option='' names name
   if [[ ${1-} == --list || ${1-} == --restart ]]; then option=$1 && shift; fi
   for name in "$@"; do
+    [[ $name != -* ]] || fail 2 "unexpected option '$name'; expected --list or --restart, before the names"
     [[ -n $(campaigns_named "$name") ]] || fail 2 "there is no campaign '$name'; ./vmft test --campaigns --list shows them"
   done
   mapfile -t names < <(campaigns_named "${@:-*}")
@@ -23,6 +24,7 @@ campaigns_command() {
   exec 8<"$CAMPAIGN_RESULTS"
   flock -n 8 || fail 3 "campaigns are running in this clone already; ./vmft test --campaigns --list shows their results"
   [[ $option != --restart ]] || (cd "$CAMPAIGN_RESULTS" && rm -f "${names[@]/%/.result}")
+  CONTINUATION="./vmft test --campaigns${*:+ ${*@Q}}"
   run_campaigns "${names[@]}"
 }
 
@@ -51,7 +53,7 @@ run_campaign() {
 }
 
 end_if_interrupted() {
-  [[ -z $INTERRUPTED ]] || fail 130 "interrupted; ./vmft test --campaigns continues"
+  [[ -z $INTERRUPTED ]] || fail 130 "interrupted; $CONTINUATION continues"
 }
 
 # execute_campaign COMMAND-LINE: as in CI, a skipped test is a failure.

@@ -42,8 +42,8 @@ show_progress_of() {
     line=$("${DESCRIBE_PROGRESS-last_progress_line}" <"$1" | cut -c 1-80)
     if [[ -t 2 ]]; then
       printf '\r\e[Kvmft: [%s]   %s' "$(elapsed)" "${line:-still working}" >&2
-    elif [[ -n $line ]]; then
-      say "  $line"
+    else
+      say "  ${line:-still working}"
     fi
   done
 }
@@ -61,7 +61,8 @@ remove_at_exit() {
 # fail_with_log EXIT_CODE MESSAGE LOG PATTERN: shows the lines that match, or the last ones, and names the log. Maven's
 # closing advice about itself is cut off.
 fail_with_log() {
-  local log=$3
+  local status=$? log=$3
+  ((status != 130 && $1 != 130)) || fail 130 "interrupted" # Java turns Ctrl-C into this exit code
   { plain_text <"$log" | sed '/To see the full stack trace/,$d' | grep -E "$4" || tail -n 10 "$log"; } |
     sed -n '1,25s/^/  /p' >&2
   fail "$1" "$2; full log: $log"

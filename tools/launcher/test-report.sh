@@ -76,6 +76,9 @@ test_results() {
       return value
     }
     function finish() { if (result) print module "\t" result "\t" test "\t" message }
+    # Without a message, the reason for a skip is the text of an exception, up to its stack.
+    /^\tat / || /^ *<testcase / { in_reason = 0 }
+    /^ *<skipped[^>]*><!\[CDATA\[/ && !/ message="/ { in_reason = 1 }
     /^ *<testcase / {
       finish()
       depth = split(FILENAME, path, "/"); module = path[depth - 3]
@@ -84,6 +87,10 @@ test_results() {
       result = "passed"; message = ""
     }
     /^ *<skipped/ && result == "passed" { result = "skipped"; message = attribute("message") }
+    in_reason {
+      sub(/.*CDATA\[[^ ]*/, ""); sub(/[Aa]ssumption (failed|was not met due to):/, "")
+      message = message " " $0; gsub(/[ \t]+/, " ", message); gsub(/^ | $/, "", message)
+    }
     /^ *<(failure|error)[ >\/]/ { result = "failed"; message = attribute("message") }
     END { finish() }' | LC_ALL=C sort
 }

@@ -3,7 +3,7 @@
 
 test_usage() {
   cat <<'TEXT'
-Usage: ./vmft test [MAVEN-OPTION]...               The quick tests of every module, with a real takeover. A few minutes.
+Usage: ./vmft test [MAVEN-OPTION]...               The quick tests of every module, with a real takeover. About 7 minutes.
        ./vmft test --lint                          Format, Error Prone, Javadoc, ShellCheck and Pyflakes.
        ./vmft test --slow [MAVEN-OPTION]...        Tests that take long, or need root or programs such as gdb.
        ./vmft test --end-to-end [MAVEN-OPTION]...  Tests with whole clusters, Linux guests and earlier releases.
@@ -35,6 +35,10 @@ test_command() {
 
 # Modules that do not depend on each other are tested at the same time: their tests mostly wait.
 test_quick() {
+  if [[ ${1-} == --* ]]; then # Maven would refuse it only after the build
+    ensure jdk maven
+    mvn --help | grep -E -- "${1%%=*}( |\$)" >/dev/null || fail 2 "unknown option '${1%%=*}'; see ./vmft test --help"
+  fi
   run_suite quick -T 2 verify "$@"
   require_some_test "no quick test matches '$*'; ./vmft test CLASS runs a test of any kind"
   echo "CI also runs ./vmft test --lint, --slow and --end-to-end."
@@ -82,7 +86,7 @@ run_suite() {
 
 # test_one CLASS[#METHOD] [MAVEN-OPTION]...: most tests need no jars.
 test_one() {
-  local class=${1%%#*} files modules
+  local class=${1%%#*} files modules options=()
   files=$(cd "$VMFT_HOME" && find ./*/src -path "*/src/test/*/${class//.//}.java")
   [[ -n $files ]] || fail 2 "there is no test class '$class'; expected a name such as FailoverTest or FailoverTest#METHOD"
   modules=$(cut -d/ -f2 <<<"$files" | sort -u | paste -sd,)
@@ -93,9 +97,10 @@ test_one() {
   prepare_tests
   # Such a test may call the launcher, which would wait for this command's lock before it builds.
   if (cd "$VMFT_HOME" && xargs grep -qE '@Tag\("(campaign|end-to-end)' <<<"$files"); then build_stale guests java; fi
+  ! is_fresh tests || options=(-Dmaven.compiler.useIncrementalCompilation=false) # see run_suite
   export_test_command "$modules"
   maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest.without=none \
-    test -Dtest="$1" "${@:2}" 9<&-
+    "${options[@]}" test -Dtest="$1" "${@:2}" 9<&-
   require_some_test "no test matches '$1'; check the name of the method"
   tests_that skipped | sed 's/^/skipped: /' >&2
   refuse_skips_in_ci

@@ -66,6 +66,51 @@ class TestCommandTest {
   }
 
   @Test
+  void reasonForASkipComesFromItsException() throws Exception {
+    machine.withTestReport(
+        "PairTest",
+        """
+        <skipped type="TestAbortedException"><![CDATA[org.opentest4j.TestAbortedException:\s
+        assumption was not met due to: [run as root]\s
+        expected: 0
+        \tat vmft.PairTest.boots(PairTest.java:1)
+        ]]></skipped>""");
+
+    assertThat(machine.vmft("test").exit()).isZero();
+
+    assertThat(machine.clone.resolve("target/test-quick.log"))
+        .content()
+        .contains("skipped: PairTest#boots [run as root] expected: 0\n");
+  }
+
+  @Test
+  void interruptedBuildIsNoFailure() throws Exception {
+    Result result = machine.tool("mvn", "exit 130").vmft("test");
+    assertThat(result.exit()).isEqualTo(130);
+    assertThat(result.err()).endsWith("vmft: interrupted\n").doesNotContain("failed");
+  }
+
+  @Test
+  void mistypedOptionIsRefusedBeforeTheBuild() throws Exception {
+    Result result =
+        machine.tool("mvn", "echo ' -o,--offline  Work offline'").vmft("test", "--slwo");
+    assertThat(result.exit()).isEqualTo(2);
+    assertThat(result.err()).contains("unknown option '--slwo'").hasLineCount(1);
+    assertThat(machine.vmft("test", "--offline").err()).contains("building");
+  }
+
+  @Test
+  void fullDiskIsNamed() throws Exception {
+    Path stamps = Files.createDirectories(machine.clone.resolve("target/stamps"));
+    Files.createSymbolicLink(stamps.resolve("guests.new"), Path.of("/dev/full"));
+
+    Result result = machine.vmft("test");
+
+    assertThat(result.exit()).isEqualTo(3);
+    assertThat(result.err()).contains("make room").hasLineCount(1);
+  }
+
+  @Test
   void failureWithoutAReportFailsTheRun() throws Exception {
     machine.tool("mvn", "echo '[ERROR] Tests run: 1, Failures: 1'");
     assertThat(machine.vmft("test").exit()).isEqualTo(1);
@@ -153,6 +198,8 @@ class TestCommandTest {
     assertThat(machine.vmft("test", "--campaigns", "--list").out())
         .matches("good +passed .*\nbad +FAILED .*\nlong +pending\nlong-2 +pending\n");
     assertThat(machine.vmft("test", "--campaigns", "b*").exit()).isEqualTo(1);
+    assertThat(machine.bash("LAUNCHER=$$ exec ./vmft test --campaigns 'long*'").err())
+        .endsWith("interrupted; ./vmft test --campaigns 'long*' continues\n");
 
     Files.createFile(machine.clone.resolve("mended"));
     assertThat(machine.vmft("test", "--campaigns").exit()).isZero();
@@ -161,7 +208,7 @@ class TestCommandTest {
 
     assertThat(machine.callsOf("step"))
         .map(call -> call.replace("step ", ""))
-        .containsExactly("1", "2", "3", "2", "3", "4", "2", "1");
+        .containsExactly("1", "2", "3", "2", "3", "3", "4", "2", "1");
   }
 
   @Test
