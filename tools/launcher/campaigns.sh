@@ -22,7 +22,8 @@ campaigns_command() {
   fi
   mkdir -p "$CAMPAIGN_RESULTS"
   exec 8<"$CAMPAIGN_RESULTS"
-  flock -n 8 || fail 3 "campaigns are running in this clone already; ./vmft test --campaigns --list shows their results"
+  # A child of the last run shares its lock until it has started its own program.
+  flock -w 5 8 || fail 3 "campaigns are running in this clone already; ./vmft test --campaigns --list shows their results"
   [[ $option != --restart ]] || (cd "$CAMPAIGN_RESULTS" && rm -f "${names[@]/%/.result}")
   CONTINUATION="./vmft test --campaigns${*:+ ${*@Q}}"
   run_campaigns "${names[@]}"
