@@ -37,7 +37,7 @@ test_command() {
 test_quick() {
   if [[ ${1-} == --* ]]; then # Maven would refuse it only after the build
     ensure jdk maven
-    mvn --help | grep -E -- "${1%%=*}( |\$)" >/dev/null || fail 2 "unknown option '${1%%=*}'; see ./vmft test --help"
+    mvn --help 2>&1 | grep -E -- "${1%%=*}( |\$)" >/dev/null || fail 2 "unknown option '${1%%=*}'; see ./vmft test --help"
   fi
   run_suite quick -T 2 verify "$@"
   require_some_test "no quick test matches '$*'; ./vmft test CLASS runs a test of any kind"
