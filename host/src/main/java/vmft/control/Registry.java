@@ -42,7 +42,7 @@ public final class Registry implements AutoCloseable {
   private static final long CHANGE_MILLIS = 100;
 
   /** Limits the wait for a change at a leader that has vanished. */
-  private static final Duration LONGEST_WATCH = Duration.ofSeconds(10);
+  public static final Duration LONGEST_WATCH = Duration.ofSeconds(10);
 
   private static final int KEYS_OF_MACHINE = 6;
   private static final int PARTS_OF_BLUEPRINT = 10;
@@ -134,14 +134,20 @@ public final class Registry implements AutoCloseable {
     return arbiter.awaitChange(Records.EVERYTHING.from(), Records.EVERYTHING.end(), most);
   }
 
-  /** Calls a reader whenever {@link #read()} would find a new record, until an interrupt. */
-  public void followChanges(Runnable reader) {
+  /**
+   * Calls a reader whenever {@link #read()} may find a new record, until an interrupt.
+   *
+   * @param calm is called after each {@link #LONGEST_WATCH} without one
+   */
+  public void followChanges(Runnable reader, Runnable calm) {
     try {
       while (true) {
         if (awaitChange(LONGEST_WATCH)) {
 
           reader.run();
           TimeUnit.MILLISECONDS.sleep(CHANGE_MILLIS + machines);
+        } else {
+          calm.run();
         }
       }
     } catch (InterruptedException e) {

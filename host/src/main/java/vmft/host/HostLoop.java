@@ -74,6 +74,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   private volatile boolean isHost;
 
   private volatile Runnable onChange = () -> {};
+  private volatile Runnable onCalm = () -> {};
 
   private long leftLeadAt = System.nanoTime() - LEAD_NANOS;
   private long setAside;
@@ -102,14 +103,23 @@ final class HostLoop implements HostController.Host, AutoCloseable {
             : Optional.empty();
     this.files = witness ? Optional.empty() : offerFiles(neighbours());
     threads.execute(new ScrubLoop(neighbours()));
-    Supervisor.Host processes = new ReplicaProcesses(registry.hosts(), service.launcher());
+    Supervisor.Host processes = new ReplicaProcesses(registry.hosts(), watched(service.launcher()));
     threads.execute(() -> run(processes, notes));
-    threads.execute(() -> registry.followChanges(() -> onChange.run()));
+    threads.execute(() -> registry.followChanges(() -> onChange.run(), () -> onCalm.run()));
     Optional<SingleSwitches> switches =
         service.offersNetworks()
             ? Optional.of(new SingleSwitches(registry, notes))
             : Optional.empty();
     threads.execute(() -> serve(switches, notes));
+  }
+
+  /** If all replicas of a machine die, no record changes. */
+  private HostService.Launcher watched(HostService.Launcher launcher) {
+    return (machine, log) -> {
+      Process replica = launcher.start(machine, log);
+      var unused = replica.onExit().thenRun(() -> onChange.run());
+      return replica;
+    };
   }
 
   private Neighbours neighbours() {
@@ -154,6 +164,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
               new HostController(context, this, supervisor, identity::isHost);
           loop.after(Duration.ZERO, controller::poll);
           onChange = () -> loop.after(Duration.ZERO, controller::onChange);
+          onCalm = () -> loop.after(Duration.ZERO, controller::onCalm);
           loop.after(Duration.ZERO, () -> identity.watch(this::onIdentity));
           loop.await(Promise<Void>::new);
         } catch (IOException | RuntimeException | AssertionError e) {

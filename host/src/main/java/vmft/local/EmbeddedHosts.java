@@ -240,7 +240,8 @@ public final class EmbeddedHosts implements AutoCloseable {
   /** From now on, a record that {@link #registry} has not read ends a {@link #pause}, too. */
   public void wakeOnChanges() {
     Registry watched = registry;
-    Thread thread = Daemon.threads("changes").newThread(() -> watched.followChanges(this::wake));
+    Thread thread =
+        Daemon.threads("changes").newThread(() -> watched.followChanges(this::wake, () -> {}));
     threads.add(thread);
     thread.start();
   }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import vmft.control.Registry;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
@@ -11,10 +12,17 @@ import vmft.host.records.HostRecord;
 /**
  * The control loop of {@code vmft host}. It reads the arbiter every second and after each change,
  * repeats this host's facts, and passes each read on to the gateways, the {@link Supervisor} and
- * the {@link LinkWatch}.
+ * the {@link LinkWatch}. While the arbiter reports no change and the fleet {@linkplain
+ * Fleet#isSettled is settled}, most turns only repeat the facts.
  */
 public final class HostController {
   private static final Duration POLL = Duration.ofSeconds(1);
+
+  /** Makes every third calm turn read, which is sooner than a host counts as dead. */
+  private static final Duration CALM_READ = Duration.ofSeconds(5);
+
+  /** The next report is due sooner, unless the leader has vanished. */
+  private static final Duration CALM = Registry.LONGEST_WATCH.plus(HostFacts.PERIOD);
 
   /** The host that the loop runs on. */
   public interface Host {
@@ -32,6 +40,11 @@ public final class HostController {
   private final LinkWatch links;
   private final Notes faults;
   private long renewedAt;
+  private long readAt;
+  private long calmUntil;
+
+  /** The last read, if it was settled and nothing has gone wrong since. */
+  private Optional<Fleet> settled = Optional.empty();
 
   /** Pending between two turns. */
   private Promise<Void> pause = Promise.done();
@@ -51,23 +64,39 @@ public final class HostController {
     this.links = new LinkWatch(context);
     this.faults = context.notes();
     this.renewedAt = loop.now() - HostFacts.PERIOD.toNanos();
+    this.calmUntil = loop.now();
   }
 
   /** Takes one turn, and schedules the next one. */
   public void poll() {
     long began = loop.now();
     changed = false;
-    context
-        .cluster()
-        .read()
-        .then(fleet -> onRead(fleet, began, loop.now()))
-        .listen(done -> rest(changed ? Duration.ZERO : POLL), this::onFailure);
+    Promise<Void> turn =
+        isCalm() && began - readAt < CALM_READ.toNanos()
+            ? renewWithoutRead(settled.orElseThrow(), began)
+            : context.cluster().read().then(fleet -> onRead(fleet, began, loop.now()));
+    turn.listen(
+        done -> rest(changed ? Duration.ZERO : isCalm() ? HostFacts.PERIOD : POLL),
+        this::onFailure);
   }
 
-  /** Takes the next turn early, because the arbiter has a new record. */
+  private boolean isCalm() {
+    return loop.now() - calmUntil < 0
+        && settled.isPresent()
+        && links.allAnswer()
+        && isHost.getAsBoolean();
+  }
+
+  /** Takes the next turn early, because the arbiter may have a new record. */
   public void onChange() {
     changed = true;
+    calmUntil = loop.now();
     end(pause);
+  }
+
+  /** The arbiter has had no new record for {@link Registry#LONGEST_WATCH}. */
+  public void onCalm() {
+    calmUntil = loop.now() + CALM.toNanos();
   }
 
   private void rest(Duration time) {
@@ -84,6 +113,8 @@ public final class HostController {
   }
 
   private Promise<Void> onRead(Fleet fleet, long began, long ended) {
+    readAt = began;
+    settled = Optional.of(fleet).filter(Fleet::isSettled);
     if (!isHost.getAsBoolean()) {
       host.publish(
           fleet); // no replica connects to a clone, and a real host's clients need not wait
@@ -96,6 +127,16 @@ public final class HostController {
               host.publish(fleet);
               supervisor.onRead(fleet, began, ended);
               links.onRead(fleet);
+              return null;
+            });
+  }
+
+  private Promise<Void> renewWithoutRead(Fleet fleet, long began) {
+    return renew(fleet, began)
+        .map(
+            renewed -> {
+              renewedAt = renewed ? began : renewedAt;
+              settled = settled.filter(it -> renewed);
               return null;
             });
   }
@@ -116,6 +157,7 @@ public final class HostController {
     if (!(cause instanceof IOException)) {
       faults.onceItLasts("WARNING: this host cannot follow the arbiter: " + cause);
     }
+    settled = Optional.empty();
     rest(POLL);
   }
 }

@@ -44,6 +44,11 @@ final class LinkWatch {
     log(fleet.brokenLinks().stream().filter(it -> it.endsAt(self.name())).toList());
   }
 
+  /** Whether the last probe of each host has succeeded. */
+  boolean allAnswer() {
+    return peers.values().stream().allMatch(it -> it.failures == 0);
+  }
+
   /** Starts the probes that are due, and returns what the earlier ones have shown. */
   private LinkRecord probe(Fleet fleet, HostRecord self) {
     List<String> unreached = new ArrayList<>();

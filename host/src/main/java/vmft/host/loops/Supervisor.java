@@ -111,10 +111,6 @@ public final class Supervisor {
     }
   }
 
-  private static boolean hasAllBackups(Fleet fleet, MachineRecord machine) {
-    return !machine.backups().isEmpty() && !fleet.wantsSecondBackup(machine);
-  }
-
   /** One machine. A slow disk or a silent holder delays no other one. */
   private final class Supervised {
     private final String name;
@@ -157,7 +153,7 @@ public final class Supervisor {
               .then(
                   folder -> {
                     if (!folder.locked
-                        || hasAllBackups(fleet, machine)
+                        || fleet.hasAllBackups(machine)
                         || machine.backupHosts().contains(files.host())) {
                       joins.ended(name);
                     }
@@ -223,7 +219,7 @@ public final class Supervisor {
       Description description = machine.description().orElseThrow();
       boolean hasBackup =
           machine.hasReplica()
-              && hasAllBackups(fleet, machine)
+              && fleet.hasAllBackups(machine)
               && machine.silence().compareTo(HostFacts.DEAD) < 0;
       boolean hasStore = Copy.on(files.host(), machine.stores()).isPresent();
       return description.wanted() == Description.Wanted.REMOVED

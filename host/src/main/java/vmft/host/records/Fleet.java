@@ -40,6 +40,26 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     return host(host).flatMap(HostRecord::present).isPresent();
   }
 
+  /**
+   * Whether no host has to act before the next new record or the next death: all are in time, and
+   * each machine has its backups or is stopped.
+   */
+  public boolean isSettled() {
+    return hosts.stream().allMatch(HostRecord::isPunctual)
+        && machines.values().stream().allMatch(this::isSettled);
+  }
+
+  private boolean isSettled(MachineRecord machine) {
+    if (machine.hasReplica()) {
+      return hasAllBackups(machine) && !machine.isSilentFor(HostFacts.DEAD);
+    }
+    return machine.described().isEmpty() || machine.isWanted(Description.Wanted.STOPPED);
+  }
+
+  public boolean hasAllBackups(MachineRecord machine) {
+    return !machine.backups().isEmpty() && !wantsSecondBackup(machine);
+  }
+
   /** Whether a host is up, or answers one that is. */
   public boolean isHeardOf(String host) {
     return isUp(host)

@@ -24,6 +24,13 @@ public record HostRecord(
     return facts.filter(it -> silence.compareTo(HostFacts.DEAD) < 0);
   }
 
+  /** Whether it has repeated its record in time, and has no complaint about a link. */
+  boolean isPunctual() {
+    return facts.isPresent()
+        && silence.compareTo(HostFacts.PERIOD) <= 0
+        && links.saysSameAs(LinkRecord.NONE);
+  }
+
   public boolean votes() {
     return present().filter(HostFacts::votes).isPresent();
   }

@@ -35,6 +35,8 @@ public final class FleetSimulation {
     FLEET,
     /** The same with replicas that take no second backup. Every tenth seed of a fleet has such. */
     PAIRS,
+    /** A fleet whose arbiter reports no changes, like that of 1.0.0. So is every tenth seed. */
+    POLLING,
     /** One durable machine, and faults of disks. */
     STORES
   }
@@ -54,6 +56,7 @@ public final class FleetSimulation {
     }
     world = new World(random, nodes, bugs, story);
     world.onlyPairs = focus == Focus.PAIRS || (focus == Focus.FLEET && seed % 10 == 9);
+    world.reportsChanges = (focus == Focus.FLEET || focus == Focus.STORES) && seed % 10 != 0;
     faults = new HostFaults(world);
     int machines = focus == Focus.STORES ? 1 : 1 + random.below(3);
     operators = new Operators(world, List.of("bank", "kv", "shop").subList(0, machines));

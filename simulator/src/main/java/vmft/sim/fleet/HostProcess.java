@@ -45,11 +45,29 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
     IdentityCheck identity =
         new IdentityCheck(new Context(new Punctual(), this, world.bugs, this::say));
     after(0, () -> identity.watch(this::onIdentity));
-    after(
-        Duration.ZERO,
-        () ->
-            new HostController(context, this, new Supervisor(context, this), identity::isHost)
-                .poll());
+    after(Duration.ZERO, () -> control(identity));
+  }
+
+  private void control(IdentityCheck identity) {
+    HostController controller =
+        new HostController(context, this, new Supervisor(context, this), identity::isHost);
+    controller.poll();
+    if (world.reportsChanges) {
+      followChanges(controller);
+    }
+  }
+
+  private void followChanges(HostController controller) {
+    world.arbiter.awaitChange(
+        this,
+        changed -> {
+          if (changed) {
+            controller.onChange();
+          } else {
+            controller.onCalm();
+          }
+          after(SECOND / 10, () -> followChanges(controller));
+        });
   }
 
   /** Raft is a model, in which a host gets its new address as soon as it asks. */

@@ -6,6 +6,7 @@ import static vmft.sim.EventQueue.SECOND;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,9 @@ import vmft.tls.Hosts;
 final class ModelArbiter {
   private static final long ELECTION = 700 * MILLISECOND;
 
+  /** From a change until its report. */
+  private static final long REPORT = 100 * MILLISECOND;
+
   /** Decoding takes most of a run's time, so it is repeated only when a silence passes one. */
   private static final List<Duration> SILENCES =
       List.of(
@@ -60,6 +64,8 @@ final class ModelArbiter {
   private final Map<String, Blueprint> blueprints = new HashMap<>();
   private final Map<MachineId, Long> terms = new HashMap<>();
   private final Map<MachineId, Long> heardAt = new HashMap<>();
+  private final Map<Task, Runnable> watchers = new LinkedHashMap<>();
+  private long revision;
   private Node leader;
   private long electedAt;
   private long appliedAt;
@@ -186,11 +192,38 @@ final class ModelArbiter {
   private void read(Task reader, long deadline, Promise<Fleet> answer) {
     if (answers(reader.node) && !world.random.chance(lostAnswers)) {
       Fleet fleet = fleet();
+      reader.readRevision = revision;
       reader.after(delay(), () -> answer.complete(fleet));
     } else if (world.now() >= deadline) {
       answer.fail(Registry.noMajority());
     } else {
       reader.after(retryPause(), () -> read(reader, deadline, answer));
+    }
+  }
+
+  /** As {@link Registry#awaitChange}. A reader that is cut off hears nothing until the end. */
+  void awaitChange(Task reader, Consumer<Boolean> then) {
+    if (!answers(reader.node) || reader.readRevision != revision) {
+      reader.after(answers(reader.node) ? REPORT : SECOND, () -> then.accept(true));
+      return;
+    }
+    Runnable report = () -> then.accept(true);
+    watchers.put(reader, report);
+    reader.after(
+        Registry.LONGEST_WATCH.toNanos(),
+        () -> {
+          if (watchers.remove(reader, report)) {
+            then.accept(!answers(reader.node));
+          }
+        });
+  }
+
+  private void reportChange() {
+    revision++;
+    for (Task reader : List.copyOf(watchers.keySet())) {
+      if (!reader.isAlive() || (leader != null && reader.node.reaches(leader))) {
+        reader.after(REPORT, watchers.remove(reader));
+      }
     }
   }
 
@@ -342,6 +375,7 @@ final class ModelArbiter {
       String key = MachineId.displayName(term.machine().name());
       onChanged(term.machine(), key);
       world.tell("arbiter", key, term.number(), write.text());
+      reportChange();
       effect.accept(key);
     }
     return verdict;

@@ -49,6 +49,9 @@ abstract class Task implements EventLoop, ClusterClient {
   /** Whether the conditions of its last claim have ceased to hold on its way into the log. */
   boolean wasOvertaken;
 
+  /** How many new records the arbiter had won at its last read. */
+  long readRevision;
+
   Task(World world, Node node) {
     this.world = world;
     this.node = node;

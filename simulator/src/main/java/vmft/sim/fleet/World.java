@@ -54,6 +54,9 @@ final class World {
   /** Whether replicas have no names, like those of release 1.0.0, and so at most one backup. */
   boolean onlyPairs;
 
+  /** Whether hosts can wait for changes. */
+  boolean reportsChanges;
+
   /** When the arbiter has last begun without data; 0 if only at the start. */
   long foundedAt;
 
@@ -93,6 +96,7 @@ final class World {
     log = other.log;
     durables = other.durables;
     onlyPairs = other.onlyPairs;
+    reportsChanges = other.reportsChanges;
     byName.putAll(other.byName);
     nodes.addAll(other.givenUp);
     arbiter = new ModelArbiter(this, other.arbiter);

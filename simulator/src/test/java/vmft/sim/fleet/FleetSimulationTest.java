@@ -133,12 +133,12 @@ class FleetSimulationTest {
 
   @Test
   void fetchDoesNotOverwriteTheOlderCopyThatABootHasChosen() {
-    assertThat(FleetSimulation.run(8203474, Focus.FLEET, null).violation()).isEmpty();
+    assertThat(FleetSimulation.run(8203474, Focus.POLLING, null).violation()).isEmpty();
   }
 
   @Test
   void storeOfABackupThatWasGivenUpBeforeItsFirstRecordIsWaived() {
-    Report report = run(8440049);
+    Report report = FleetSimulation.run(8440049, Focus.PAIRS, null);
 
     assertThat(report.violation()).isEmpty();
     assertThat(report.waivers()).contains(Waiver.UNRECORDED_COPY);
@@ -146,7 +146,7 @@ class FleetSimulationTest {
 
   @Test
   void recoverThatRacesWithAStartEndsTheNewReplica() {
-    Report report = run(9000852);
+    Report report = FleetSimulation.run(9000852, Focus.POLLING, null);
 
     assertThat(report.violation()).isEmpty();
     assertThat(report.waivers()).contains(Waiver.REMOVAL_RACE);
@@ -154,7 +154,7 @@ class FleetSimulationTest {
 
   @Test
   void replacedBackupThatWinsFirstAtANewArbiterKeepsWhatItHasConfirmed() {
-    Report report = run(9028814);
+    Report report = FleetSimulation.run(9028814, Focus.POLLING, null);
 
     assertThat(report.violation()).isEmpty();
     assertThat(report.waivers()).contains(Waiver.NEW_ARBITER);
@@ -162,22 +162,22 @@ class FleetSimulationTest {
 
   @Test
   void upThatWasSentToTheHostWithTheDiskGivesASecondBackupWhenRepeated() {
-    assertThat(run(9036878).violation()).isEmpty();
+    assertThat(FleetSimulation.run(9036878, Focus.POLLING, null).violation()).isEmpty();
   }
 
   @Test
   void recordOfADeadBackupAtANewArbiterDoesNotPassToANewMachine() {
-    assertThat(FleetSimulation.run(7824001, Focus.FLEET, null).violation()).isEmpty();
+    assertThat(FleetSimulation.run(7824001, Focus.POLLING, null).violation()).isEmpty();
   }
 
   @Test
   void savedMemoryIsOutOfDateOnceItsResumeHasWonAgainstARecover() {
-    assertThat(FleetSimulation.run(7818907, Focus.FLEET, null).violation()).isEmpty();
+    assertThat(FleetSimulation.run(7818907, Focus.POLLING, null).violation()).isEmpty();
   }
 
   @Test
   void recoverRefusesTheOldStoreOfAMachineThatIsNoLongerDurable() {
-    assertThat(FleetSimulation.run(7913506, Focus.FLEET, null).violation()).isEmpty();
+    assertThat(FleetSimulation.run(7913506, Focus.POLLING, null).violation()).isEmpty();
   }
 
   @Test
@@ -332,9 +332,9 @@ class FleetSimulationTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "14|" + PromiseTrial.AGREEMENT,
-        "972|" + PromiseTrial.SURVIVAL,
-        "138|" + PromiseTrial.NAMED
+        "131|" + PromiseTrial.AGREEMENT,
+        "1585|" + PromiseTrial.SURVIVAL,
+        "151|" + PromiseTrial.NAMED
       })
   void findsHealthThatIgnoresBrokenLinks(long first, String invariant) {
     assertFinds(
@@ -356,7 +356,7 @@ class FleetSimulationTest {
   void findsDrainThatDropsTheBackupFirst() {
     assertFinds(
         PromiseTrial.SURVIVAL,
-        955,
+        1276,
         new Bugs() {
           @Override
           public Relief.Step beforeLeaving(

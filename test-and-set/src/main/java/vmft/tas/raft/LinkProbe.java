@@ -18,8 +18,9 @@ import vmft.tls.TlsSettings;
  * has connections of its own, because a packet that keeps getting lost blocks all that follow it.
  * Thread-safe.
  *
- * <p>Every 2 s, each host sends 2 KiB to every other one. After five probes without an answer it
- * records the link as broken, if the arbiter or a third host still hears from the other end.
+ * <p>Every 2 s, or 6 s while all is calm, each host sends 2 KiB to every other one. After five
+ * probes without an answer it records the link as broken, if the arbiter or a third host still
+ * hears from the other end.
  */
 public final class LinkProbe implements AutoCloseable {
   /** More than an Ethernet frame carries. Servers ignore the body of this request. */

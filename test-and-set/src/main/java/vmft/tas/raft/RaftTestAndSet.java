@@ -234,11 +234,11 @@ public final class RaftTestAndSet implements TestAndSet {
   }
 
   /**
-   * Blocks until a range has a claim that this client has not {@linkplain #winners read}. It is
-   * only a hint: without a leader that can tell, it waits for a second and returns false.
+   * Blocks until a range may have a claim that this client has not {@linkplain #winners read}. That
+   * also holds once it has found another leader, and after a second without one that can tell.
    *
    * @param most at most a minute
-   * @return false also after that time
+   * @return false if the leader has had none for that time
    */
   public boolean awaitChange(String from, String end, Duration most) throws InterruptedException {
     Member known = leader;
@@ -251,7 +251,7 @@ public final class RaftTestAndSet implements TestAndSet {
       LOG.debug("{} reports no changes: {}", known, e.getMessage());
     }
     TimeUnit.SECONDS.sleep(1);
-    return false;
+    return true;
   }
 
   private static String nameOf(Winner winner) {
@@ -514,6 +514,7 @@ public final class RaftTestAndSet implements TestAndSet {
           home.admit(group, replicas);
           T answer = question.ask(member, group);
           leader = member;
+          replicas.endWatchesExceptAt(member);
           reply.complete(Optional.of(answer));
         } catch (Declined e) {
           failures.put(member.toString(), String.valueOf(e.getMessage()));

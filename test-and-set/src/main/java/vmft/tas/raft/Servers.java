@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -44,6 +45,9 @@ final class Servers implements AutoCloseable {
 
   /** The Raft group of each server of a cluster, as of its last answer. */
   private final Map<Member, UUID> raftGroups = new ConcurrentHashMap<>();
+
+  /** The calls of {@link #awaitChange} that wait, one for each thread. */
+  private final Map<CompletableFuture<Frame>, Member> watches = new ConcurrentHashMap<>();
 
   private final Map<Member, ServerConnection> connections = new HashMap<>();
   private final Set<Member> old = new HashSet<>();
@@ -156,9 +160,27 @@ final class Servers implements AutoCloseable {
     body.putShort((short) most.toMillis()).put(question);
     ServerConnection connection =
         connectionUnlessOld(server).orElseThrow(ServerConnection.OldRelease::new);
-    byte[] answer =
-        await(server, connection.send(Kind.WATCH, raftGroup, body.array(), most)).body();
-    return answer.length > 0 && answer[0] != 0;
+    CompletableFuture<Frame> watch =
+        connection.send(Kind.WATCH, raftGroup, body.array(), most).copy();
+    watches.put(watch, server);
+    try {
+      byte[] answer = await(server, watch).body();
+      return answer.length > 0 && answer[0] != 0;
+    } catch (CancellationException e) {
+      return true;
+    } finally {
+      watches.remove(watch);
+    }
+  }
+
+  /** A former leader may be frozen, and would never report a change. */
+  void endWatchesExceptAt(Member leader) {
+    watches.forEach(
+        (watch, server) -> {
+          if (!server.equals(leader)) {
+            watch.cancel(false);
+          }
+        });
   }
 
   /** Empty if the server runs an earlier release. */

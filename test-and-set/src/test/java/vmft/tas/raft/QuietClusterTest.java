@@ -171,6 +171,26 @@ class QuietClusterTest {
   }
 
   @Test
+  void readerStopsWaitingAtAFormerLeader() throws Exception {
+    View view = leader();
+    Member leader = cluster.member(view.replica().toString()).orElseThrow();
+    UUID group = view.group().getUuid();
+    try (Servers servers = new Servers(cluster, tls, LONG)) {
+      Mirror mirror = servers.update(leader, group, Mirror.empty("m", "n")).orElseThrow();
+      FutureTask<Boolean> waiting =
+          new FutureTask<>(() -> servers.awaitChange(leader, group, mirror, LONG));
+      new Thread(waiting).start();
+
+      while (!waiting.isDone()) {
+        servers.endWatchesExceptAt(cluster.without(leader.id()).members().get(0));
+        TimeUnit.MILLISECONDS.sleep(20);
+      }
+
+      assertThat(waiting.get()).isTrue();
+    }
+  }
+
+  @Test
   void leaderWithoutFollowersAnswersNothing() throws Exception {
     View leader = leader();
     List<Member> followers = cluster.without(leader.replica().toString()).members();
