@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -368,6 +369,17 @@ public final class ArbiterServer implements AutoCloseable {
    */
   public CompletionStage<String> stopped() {
     return stopped.minimalCompletionStage();
+  }
+
+  /** The same for repeated questions. Each stage would stay in memory until this replica stops. */
+  Optional<String> awaitStop(Duration timeout) throws InterruptedException {
+    try {
+      return Optional.of(stopped.get(timeout.toMillis(), TimeUnit.MILLISECONDS));
+    } catch (TimeoutException e) {
+      return Optional.empty();
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   /** Completes when another host has removed this one from the running group of its cluster. */

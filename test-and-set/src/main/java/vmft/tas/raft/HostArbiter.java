@@ -25,6 +25,7 @@ import vmft.tls.TlsSettings;
  */
 public final class HostArbiter implements AutoCloseable {
   private static final long CHECK_MILLIS = 1000;
+  private static final long QUIET_CHECK_MILLIS = 2000;
 
   /** A busy disk takes seconds for a sync. */
   private static final Duration HANG = Duration.ofSeconds(5);
@@ -104,7 +105,6 @@ public final class HostArbiter implements AutoCloseable {
   private void watch() {
     try {
       while (!removed.isDone()) {
-        TimeUnit.MILLISECONDS.sleep(CHECK_MILLIS);
         Optional<String> found = check();
         if (found.isPresent()) {
           report(found.get());
@@ -117,11 +117,15 @@ public final class HostArbiter implements AutoCloseable {
     }
   }
 
-  /** Returns what is wrong. A log that grows proves the disk, so it costs no further writes. */
+  /**
+   * Waits until a check is due, and returns what is wrong. A log that grows proves the disk, so it
+   * costs no further writes.
+   */
   private Optional<String> check() throws InterruptedException {
-    String stopped = server.stopped().toCompletableFuture().getNow(null);
-    if (stopped != null) {
-      return Optional.of(diskFails(stopped));
+    Optional<String> stopped =
+        server.awaitStop(Duration.ofMillis(server.isQuiet() ? QUIET_CHECK_MILLIS : CHECK_MILLIS));
+    if (stopped.isPresent()) {
+      return stopped.map(this::diskFails);
     }
     if (hasApplied()) {
       return Optional.empty();
