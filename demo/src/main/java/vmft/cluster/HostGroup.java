@@ -29,6 +29,8 @@ import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
 import vmft.replica.ReplicaStatus;
 import vmft.run.OfferedMachine;
+import vmft.tas.raft.ArbiterGroup;
+import vmft.tas.raft.ArbiterServer;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
@@ -281,6 +283,22 @@ public final class HostGroup implements AutoCloseable {
     } else {
       kill(List.of(host));
     }
+  }
+
+  /** Kills all processes of a host. Unlike a host without power, it closes their connections. */
+  public void kill(String host) {
+    kill(List.of(host));
+  }
+
+  /** Lets a host lead the arbiter. */
+  public void giveLeadTo(String host) throws InterruptedException {
+    Await.success(
+        () -> {
+          ArbiterServer.giveLeadTo(ArbiterGroup.of(registry.hosts()), tls, host);
+          return host;
+        },
+        PATIENCE,
+        host + " did not become the arbiter's leader");
   }
 
   /** Stops all processes of a host. Like a host without power, it closes no connection. */

@@ -16,6 +16,7 @@ import vmft.control.ReplicaReport;
 import vmft.demo.kv.KvClient;
 import vmft.event.Event;
 import vmft.host.commands.Checkup;
+import vmft.host.records.MachineRecord;
 import vmft.replica.Milestone;
 
 /**
@@ -38,6 +39,19 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
   private static final int SETTLE_SECONDS = 25;
 
   private static final int KV_PORT = 7000;
+
+  /** Of the primary's whole host. A silent one has frozen or lost power. */
+  private enum HostFailure {
+    SILENCE("the host falls silent instead"),
+    SILENCE_OF_LEADER("the silent host led the arbiter"),
+    DEATH_OF_LEADER("the arbiter's leader is killed, too");
+
+    private final String text;
+
+    HostFailure(String text) {
+      this.text = text;
+    }
+  }
 
   /** Sends the guest a request, and repeats it until it is answered. */
   private interface Client {
@@ -102,10 +116,11 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
       sheet.add("the client has its next answer", "ms", answer);
       sheet.add("protected again", "ms", (survivor.changedMicros() - killed) / 1e3);
     }
-    for (int i = 0; i < failures; i++) {
-      bench.progress("takeover: silent host %d of %d".formatted(i + 1, failures));
-
-      sheet.add("next answer if the host falls silent instead", "ms", silence(hosts, client));
+    for (HostFailure failure : HostFailure.values()) {
+      for (int i = 0; i < failures; i++) {
+        bench.progress("takeover: %s, %d of %d".formatted(failure.text, i + 1, failures));
+        sheet.add("next answer if " + failure.text, "ms", pause(failure, hosts, client));
+      }
     }
   }
 
@@ -120,16 +135,21 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
     return hosts.awaitProtection();
   }
 
-  /**
-   * The primary's host freezes or loses power; the others cannot tell which. Returns milliseconds.
-   */
-  private double silence(HostGroup hosts, Client client) throws IOException, InterruptedException {
+  /** Returns milliseconds. */
+  private double pause(HostFailure failure, HostGroup hosts, Client client)
+      throws IOException, InterruptedException {
+    MachineRecord pair = hosts.awaitProtection().machine();
+    String host = pair.holder().host();
+    hosts.giveLeadTo(failure == HostFailure.SILENCE ? pair.backup().orElseThrow().host() : host);
     Checkup machine = work(hosts, client);
-    String host = machine.machine().holder().host();
-    hosts.freeze(host);
-    long frozen = micros();
+    if (failure == HostFailure.DEATH_OF_LEADER) {
+      hosts.kill(host);
+    } else {
+      hosts.freeze(host);
+    }
+    long failed = micros();
     client.ask(machine);
-    double pause = (micros() - frozen) / 1e3;
+    double pause = (micros() - failed) / 1e3;
     hosts.cutPower(host);
     hosts.boot(host);
     hosts.awaitProtection();

@@ -130,6 +130,19 @@ public final class ArbiterServer implements AutoCloseable {
     return Membership.remove(cluster, tls, id);
   }
 
+  /** Lets a host lead, so that a benchmark can choose whether a failure strikes the leader. */
+  public static void giveLeadTo(ArbiterGroup cluster, TlsSettings tls, String id)
+      throws IOException {
+    try (GroupClient hosts = new GroupClient(cluster, tls, Duration.ofMillis(TRANSFER_MILLIS))) {
+      hosts.transferLead(
+          hosts.askAll().values().stream()
+              .filter(GroupClient.View::leads)
+              .findFirst()
+              .orElseThrow(() -> new IOException("the arbiter has no leader")),
+          RaftPeerId.valueOf(id));
+    }
+  }
+
   ArbiterServer(
       ArbiterGroup group,
       TlsSettings tls,

@@ -270,6 +270,11 @@ final class GroupClient implements AutoCloseable {
 
   /** Causes an election. */
   void stepDown(View leader) throws IOException {
+    transferLead(leader, null);
+  }
+
+  /** Without a successor, the followers elect one. */
+  void transferLead(View leader, RaftPeerId successor) throws IOException {
     succeeded(
         rpc.sendRequest(
             new TransferLeadershipRequest(
@@ -277,7 +282,7 @@ final class GroupClient implements AutoCloseable {
                 leader.replica(),
                 leader.group(),
                 CallId.getAndIncrement(),
-                null,
+                successor,
                 timeout.toMillis())));
   }
 
