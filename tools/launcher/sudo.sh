@@ -4,6 +4,7 @@
 # It also keeps root's home folder: a cache or a setting in the service's home would let that user choose what runs with those rights.
 
 SERVICE_DATA=/var/lib/vmft/.local/share
+SERVICE_LINK=/etc/systemd/system/multi-user.target.wants/vmft.service
 
 # is_for_service COMMAND...: root keeps a cluster and machines of its own, if it has any.
 is_for_service() {
@@ -12,12 +13,25 @@ is_for_service() {
     'host init '* | 'host join '* | 'certs '* | 'demo '* | 'soak '* | 'bench '* | 'help '* | -*) return 1 ;;
   esac
   local own
-  for own in "$(home_dir)/.config/vmft/certs/hosts" "$(data_dir)"/{arbiter,local/machine-*/hosts}; do
-    if [[ -e $own ]]; then
-      echo "vmft: this command works on root's own machines, because $own exists. For those of vmft.service: sudo -u vmft vmft" >&2
-      return 1
-    fi
+  own=$(own_machines) || return 0
+  echo "vmft: this command works on root's own machines, because $own exists. For those of vmft.service: sudo -u vmft vmft" >&2
+  return 1
+}
+
+# Prints a file that shows that this user has a cluster or machines.
+own_machines() {
+  local file
+  for file in "$(home_dir)/.config/vmft/certs/hosts" "$(data_dir)"/{arbiter,local/machine-*/hosts}; do
+    [[ ! -e $file ]] || { echo "$file" && return; }
   done
+  return 1
+}
+
+# mention_sudo COMMAND...: to other users, a host of a cluster looks like an empty computer.
+mention_sudo() {
+  [[ -L $SERVICE_LINK && ! -x /etc/vmft && -z ${VMFT_CERTS-} && "$* " != 'host '@(init|join)' '* ]] || return 0
+  [[ ${1-} =~ ^(status|ps|up|start|stop|remove|logs|console|exec|cp|failover|recover|rollback|copies|host|doctor)$ ]] || return 0
+  own_machines >/dev/null || echo "vmft: this command does not see the hosts and machines of vmft.service. For those: sudo vmft $1 …" >&2
 }
 
 become_service() {
