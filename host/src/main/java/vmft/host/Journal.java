@@ -2,15 +2,20 @@ package vmft.host;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import vmft.host.records.Fleet;
+import vmft.host.records.HostFacts;
+import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 import vmft.host.records.Watch;
 
 /**
- * One line for each change of a machine, from the reads that a host makes anyway. Not thread-safe.
+ * One line for each change of a machine, and for each host that falls silent or returns, from the
+ * reads that a host makes anyway. Not thread-safe.
  */
 final class Journal {
   /** Each machine as the lines so far describe it. */
@@ -18,13 +23,18 @@ final class Journal {
 
   private final Map<String, Watch> watches = new HashMap<>();
 
+  /** When each host that looks dead was first read as such. */
+  private final Map<String, Long> missedAt = new HashMap<>();
+
+  private final Set<String> toldSilent = new HashSet<>();
+
   /**
    * @param nanos the monotonic time of the read
    */
   List<String> changesIn(Fleet fleet, long nanos) {
     told.keySet().retainAll(fleet.machines().keySet());
     watches.keySet().retainAll(fleet.machines().keySet());
-    List<String> lines = new ArrayList<>();
+    List<String> lines = changesOfHosts(fleet, nanos);
     for (MachineRecord now : fleet.machines().values()) {
       Watch watch = watches.computeIfAbsent(now.name(), name -> new Watch());
       if (watch.onRead(now, nanos, nanos).state() != now.state()) {
@@ -36,15 +46,38 @@ final class Journal {
           && now.hasReplica()
           && !before.holder().replica().equals(now.holder().replica())) {
         lines.add(
-            (now.wasBooted()
-                    ? "%s was booted again on %s, after it had run on %s."
-                    : "%s continues on %s, after it had run on %s.")
-                .formatted(now.name(), now.holder().host(), before.holder().host()));
+            "%s %s on %s%s."
+                .formatted(
+                    now.name(),
+                    now.wasBooted() ? "was booted again" : "continues",
+                    now.holder().host(),
+                    now.holder().host().equals(before.holder().host())
+                        ? ""
+                        : ", after it had run on " + before.holder().host()));
       }
       boolean removedLongAgo =
           now.state() == MachineState.REMOVED && before.state() == MachineState.UNKNOWN;
       if (!state(now).equals(state(before)) && !removedLongAgo) {
         lines.add("%s %s.".formatted(now.name(), state(now)));
+      }
+    }
+    return lines;
+  }
+
+  private List<String> changesOfHosts(Fleet fleet, long nanos) {
+    missedAt.keySet().removeIf(host -> fleet.host(host).isEmpty() || fleet.isUp(host));
+    toldSilent.removeIf(host -> fleet.host(host).isEmpty());
+    List<String> lines = new ArrayList<>();
+    for (HostRecord host : fleet.hosts()) {
+      String name = host.name();
+      if (host.facts().isPresent() && !fleet.isUp(name)) {
+        // After an outage of the arbiter, each host needs a moment to repeat its record.
+        long missed = nanos - missedAt.computeIfAbsent(name, it -> nanos);
+        if (missed >= HostFacts.DEAD.toNanos() && toldSilent.add(name)) {
+          lines.add("The host %s is silent.".formatted(name));
+        }
+      } else if (toldSilent.remove(name)) {
+        lines.add("The host %s is back.".formatted(name));
       }
     }
     return lines;

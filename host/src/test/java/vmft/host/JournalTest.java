@@ -48,6 +48,27 @@ class JournalTest {
     assertThat(readEachSecondFor(1)).containsExactly("bank has lost its replicas.");
   }
 
+  @Test
+  void silentHostAndItsReturnGetOneLineEach() {
+    bank.down.add("c");
+    assertThat(readEachSecondFor(13)).isEmpty();
+    assertThat(readEachSecondFor(1)).containsExactly("The host c is silent.");
+    assertThat(readEachSecondFor(30)).containsExactly("bank has lost its replicas.");
+
+    bank.down.clear();
+    assertThat(readEachSecondFor(3)).containsExactly("The host c is back.");
+  }
+
+  @Test
+  void hostThatRepeatsItsRecordSoonAfterAnOutageOfTheArbiterGetsNoLine() {
+    bank.down.add("c");
+    assertThat(readAfter(60)).isEmpty();
+    assertThat(readEachSecondFor(3)).isEmpty();
+
+    bank.down.clear();
+    assertThat(readEachSecondFor(10)).isEmpty();
+  }
+
   private List<String> readAfter(int seconds) {
     nanos += TimeUnit.SECONDS.toNanos(seconds);
     return journal.changesIn(bank.passes(seconds).fleet(), nanos);
