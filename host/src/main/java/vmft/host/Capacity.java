@@ -21,10 +21,10 @@ final class Capacity {
     return available.find() ? Long.parseLong(available.group(1)) >> 10 : 0;
   }
 
-  /** The processors that were idle since the last call; 0 at the first. */
+  /** The processors that were idle or ran niced work since the last call; 0 at the first. */
   double idleProcessors() throws IOException {
     String[] ticks = Files.readString(Path.of("/proc/stat")).split(" +", 7);
-    long idle = Long.parseLong(ticks[4]) + Long.parseLong(ticks[5]);
+    long idle = Long.parseLong(ticks[2]) + Long.parseLong(ticks[4]) + Long.parseLong(ticks[5]);
     long now = System.nanoTime();
     double processors =
         (double) Math.max(0, idle - idleTicks) * NANOS_PER_TICK / (now - measuredAt);
