@@ -29,7 +29,7 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "No majority of the hosts answers, so no machine can fail over; run ./vmft host on each of them"
+          summary: "No majority of the hosts answers, so no machine can fail over; start vmft.service or ./vmft host on each of them"
       - alert: VmftUnwatched
         expr: absent(vmft_protected)
         for: 5m

@@ -67,7 +67,7 @@ public record Enrolment(Path certs, Host self) {
           e);
     } catch (EOFException | SocketException | SocketTimeoutException | IllegalArgumentException e) {
       throw new IOException(
-          "%s has not answered in full (%s); repeat the command"
+          "%s has not answered in full (%s); check its port, and repeat the command"
               .formatted(Sockets.format(server), Sockets.describe(e)),
           e);
     }

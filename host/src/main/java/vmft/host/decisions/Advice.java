@@ -26,7 +26,7 @@ import vmft.host.records.TimeSpan;
  */
 public final class Advice {
   public static final String NO_MAJORITY =
-      "no majority of the hosts answers; run ./vmft host on each of them. Where it runs, ./vmft doctor checks names, ports and room, and its log names a failing disk."
+      "no majority of the hosts answers; start vmft.service or ./vmft host on each of them. Where it runs, ./vmft doctor checks names, ports and room, and its log names a failing disk."
           + " If they are lost for good, docs/TROUBLESHOOTING.md has the steps";
 
   private Advice() {}

@@ -146,7 +146,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
           .map(VolumeReport::join)
           .filter(it -> status.state() == ReplicaState.ADDING_BACKUP && it.totalBytes() > 0)
           .map(VolumeReport.Join::sentence)
-          .orElse("That needs no operator");
+          .orElse(seen.fresh() ? "That needs no operator" : "A new backup needs a majority");
     }
     if (machine.described().filter(Description::detached).isEmpty()) {
       return "To protect it, type on another host: ./vmft up " + machine.name();
@@ -169,7 +169,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
                 "To get a backup on %s, type there: ./vmft host drain --cancel"
                     .formatted(host.name()))
         .orElse(
-            "No other host is up, takes machines, and has the memory and a working disk; start ./vmft host on one");
+            "No other host is up, takes machines, and has the memory and a working disk; start vmft.service or ./vmft host on one");
   }
 
   /** A replica that loses its partner's host needs a majority without that host. */
@@ -208,8 +208,8 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     } else {
       add(
           Kind.SPARE_VOTE,
-          "%s not vote, so no further host may fail. Start ./vmft host there. If it is lost,"
-              + " type ./vmft host remove %s, and then add a new host",
+          "%s not vote, so no further host may fail. Start vmft.service or ./vmft host there."
+              + " If it is lost, type ./vmft host remove %s, and then add a new host",
           String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do"),
           silent.get(0));
     }

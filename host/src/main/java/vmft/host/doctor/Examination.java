@@ -60,7 +60,7 @@ public final class Examination {
       case NAME ->
           giveUp(
               host,
-              "no connection to %s; start ./vmft host there, or open that port in the firewall"
+              "no connection to %s; start vmft.service or ./vmft host there, or open that port in the firewall"
                   .formatted(host.address()));
       default -> ask(host, new Question(false, Set.of(), Map.of()));
     };

@@ -157,6 +157,19 @@ class HealthTest {
   }
 
   @Test
+  void outageOfTheArbiterNeedsAnOperator() {
+    Situation at = Situation.protectedWith(Map.of());
+    Health.Sighting claims =
+        new Health.Sighting(at.status(ReplicaState.CLAIMING_TO_STAY_LIVE), Optional.empty());
+    Health.Evidence seen =
+        new Health.Evidence(at.fleet(), false, Set.of(), Optional.of(claims), Map.of());
+
+    assertThat(Health.of(at.machine(), seen).sentence("bank", ""))
+        .contains("PAUSED", "start vmft.service")
+        .doesNotContain("no operator");
+  }
+
+  @Test
   void winnerThatIsNotLiveYetIsNoReasonToSpeakOfABoot() {
     Health health =
         ofOnly(
