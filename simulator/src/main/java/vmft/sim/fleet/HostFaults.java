@@ -231,6 +231,9 @@ final class HostFaults {
     world.queue.after(
         aWhile(),
         () -> {
+          if (healed) {
+            return; // a link that is broken now belongs to the PromiseTrial
+          }
           begin(node, "reaches", others);
           for (Node other : others) {
             node.cutFrom.remove(other);

@@ -194,6 +194,17 @@ class FleetSimulationTest {
   }
 
   @Test
+  void endOfAnEarlierPartitionMendsNoLinkOfTheTrial() {
+    List<String> story = new ArrayList<>();
+    Report report = FleetSimulation.run(9101167, Focus.STORES, story::add);
+
+    assertThat(report.violation()).isEmpty();
+    assertThat(story.stream().dropWhile(it -> !it.contains("loses its link with")))
+        .isNotEmpty()
+        .noneMatch(it -> it.contains(" reaches ["));
+  }
+
+  @Test
   void seedDeterminesTheStory() {
     List<String> first = new ArrayList<>();
     List<String> second = new ArrayList<>();
