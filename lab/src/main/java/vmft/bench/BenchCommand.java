@@ -159,7 +159,7 @@ public final class BenchCommand extends Subcommand {
       paramLabel = "NAME",
       split = ",",
       description =
-          "Measure only these PROGRAMS, or services of SERVICES and REPLAY, such as lua,boot or redis; of COST, hosts or folder;"
+          "Measure only these PROGRAMS, or services of SERVICES and REPLAY, such as lua,boot or redis; of COST, hosts, folder, web or recovery;"
               + " of VOLUME, alone or protected. SERVICES also takes protected, as in redis,protected.")
   private List<String> only = List.of();
 

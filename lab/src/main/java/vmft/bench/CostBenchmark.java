@@ -3,13 +3,13 @@ package vmft.bench;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import vmft.channel.HostAndPort;
 import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
 import vmft.cluster.HostGroup;
@@ -23,7 +23,7 @@ import vmft.demo.scenario.Demo;
  * launcher, because that chooses the options of their JVMs.
  */
 record CostBenchmark(Lineup lineup, String contender) {
-  static final List<String> PARTS = List.of("hosts", "folder");
+  static final List<String> PARTS = List.of("hosts", "folder", "web", "recovery");
 
   /** The first start of a service downloads its packages. */
   private static final Duration BUILD = Duration.ofMinutes(15);
@@ -40,6 +40,13 @@ record CostBenchmark(Lineup lineup, String contender) {
         }
         if (parts.contains("folder")) {
           cost.folder();
+        }
+        WebServerCost web = new WebServerCost(cost, lineup, contender);
+        if (parts.contains("web")) {
+          web.onOneComputer();
+        }
+        if (parts.contains("recovery")) {
+          lineup.onHosts(contender, web::onHosts);
         }
       }
     }
@@ -64,14 +71,17 @@ record CostBenchmark(Lineup lineup, String contender) {
     idle(port.isEmpty() ? "with an idle machine, no port" : "with an idle machine and its port");
     hosts.requireProtection("cost");
 
-    for (String command : List.of("status", "logs cost", "--version")) {
-      before = Proc.childrenCpuSeconds(ProcessHandle.current());
-      hosts.type("a", command.split(" ", -1));
-      add(
-          "CPU time of " + command.replace(" cost", ""),
-          "s",
-          Proc.childrenCpuSeconds(ProcessHandle.current()) - before);
-    }
+    command(hosts, "status", "status");
+    command(hosts, "logs", "logs", "cost");
+    command(hosts, "--version", "--version");
+  }
+
+  /** Counts only the command's own process. */
+  void command(HostGroup hosts, String name, String... words)
+      throws IOException, InterruptedException {
+    double before = Proc.childrenCpuSeconds(ProcessHandle.current());
+    hosts.type("a", words);
+    add("CPU time of " + name, "s", Proc.childrenCpuSeconds(ProcessHandle.current()) - before);
   }
 
   private void idle(String what) throws InterruptedException {
@@ -139,7 +149,7 @@ record CostBenchmark(Lineup lineup, String contender) {
             if (start.protection == 0 && log.replace("NOT PROTECTED", "").contains("PROTECTED:")) {
               start.protection = Demo.secondsSince(began);
             }
-            if (start.answer == 0 && answers(port)) {
+            if (start.answer == 0 && answers(new HostAndPort("127.0.0.1", port))) {
               start.answer = Demo.secondsSince(began);
             }
             if (start.answer == 0 || start.protection == 0) {
@@ -159,15 +169,16 @@ record CostBenchmark(Lineup lineup, String contender) {
     }
   }
 
-  private static boolean answers(int port) throws IOException {
-    try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
+  static boolean answers(HostAndPort server) throws IOException {
+    try (Socket client = new Socket()) {
+      client.connect(server.toSocketAddress(), ANSWER_MILLIS);
       client.setSoTimeout(ANSWER_MILLIS);
       client.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
       return client.getInputStream().readAllBytes().length > 0;
     }
   }
 
-  private void add(String name, String unit, double value) {
+  void add(String name, String unit, double value) {
     lineup.bench().progress("%s: %s: %.2f %s".formatted(contender, name, value, unit));
     lineup
         .bench()
