@@ -47,7 +47,9 @@ final class Servers implements AutoCloseable {
   private final Map<Member, UUID> raftGroups = new ConcurrentHashMap<>();
 
   /** The calls of {@link #awaitChange} that wait, one for each thread. */
-  private final Map<CompletableFuture<Frame>, Member> watches = new ConcurrentHashMap<>();
+  private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
+
+  private record Watch(Member server, CompletableFuture<Frame> answer) {}
 
   private final Map<Member, ServerConnection> connections = new HashMap<>();
   private final Set<Member> old = new HashSet<>();
@@ -160,11 +162,11 @@ final class Servers implements AutoCloseable {
     body.putShort((short) most.toMillis()).put(question);
     ServerConnection connection =
         connectionUnlessOld(server).orElseThrow(ServerConnection.OldRelease::new);
-    CompletableFuture<Frame> watch =
-        connection.send(Kind.WATCH, raftGroup, body.array(), most).copy();
-    watches.put(watch, server);
+    Watch watch =
+        new Watch(server, connection.send(Kind.WATCH, raftGroup, body.array(), most).copy());
+    watches.add(watch);
     try {
-      byte[] answer = await(server, watch).body();
+      byte[] answer = await(server, watch.answer).body();
       return answer.length > 0 && answer[0] != 0;
     } catch (CancellationException e) {
       return true;
@@ -175,12 +177,11 @@ final class Servers implements AutoCloseable {
 
   /** A former leader may be frozen, and would never report a change. */
   void endWatchesExceptAt(Member leader) {
-    watches.forEach(
-        (watch, server) -> {
-          if (!server.equals(leader)) {
-            watch.cancel(false);
-          }
-        });
+    for (Watch watch : watches) {
+      if (!watch.server.equals(leader)) {
+        watch.answer.cancel(false);
+      }
+    }
   }
 
   /** Empty if the server runs an earlier release. */
