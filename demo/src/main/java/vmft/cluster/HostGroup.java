@@ -285,9 +285,9 @@ public final class HostGroup implements AutoCloseable {
     }
   }
 
-  /** Kills all processes of a host. Unlike a host without power, it closes their connections. */
+  /** Kills all processes of a host, which closes their connections. Does not wait for their end. */
   public void kill(String host) {
-    kill(List.of(host));
+    processesOn(List.of(host)).forEach(ProcessHandle::destroyForcibly);
   }
 
   /** Lets a host lead the arbiter. */

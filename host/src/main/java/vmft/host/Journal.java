@@ -23,8 +23,8 @@ final class Journal {
 
   private final Map<String, Watch> watches = new HashMap<>();
 
-  /** When each host that looks dead was first read as such. */
-  private final Map<String, Long> missedAt = new HashMap<>();
+  /** Since when the reads contradict what the lines so far say about a host. */
+  private final Map<String, Long> differsSince = new HashMap<>();
 
   private final Set<String> toldSilent = new HashSet<>();
 
@@ -64,20 +64,23 @@ final class Journal {
     return lines;
   }
 
+  /** For a moment, an outage of the arbiter makes hosts look dead, and a new leader alive. */
   private List<String> changesOfHosts(Fleet fleet, long nanos) {
-    missedAt.keySet().removeIf(host -> fleet.host(host).isEmpty() || fleet.isUp(host));
+    differsSince.keySet().removeIf(host -> fleet.host(host).isEmpty());
     toldSilent.removeIf(host -> fleet.host(host).isEmpty());
     List<String> lines = new ArrayList<>();
     for (HostRecord host : fleet.hosts()) {
       String name = host.name();
-      if (host.facts().isPresent() && !fleet.isUp(name)) {
-        // After an outage of the arbiter, each host needs a moment to repeat its record.
-        long missed = nanos - missedAt.computeIfAbsent(name, it -> nanos);
-        if (missed >= HostFacts.DEAD.toNanos() && toldSilent.add(name)) {
-          lines.add("The host %s is silent.".formatted(name));
+      boolean silent = host.facts().isPresent() && !fleet.isUp(name);
+      if (silent == toldSilent.contains(name)) {
+        differsSince.remove(name);
+      } else if (nanos - differsSince.computeIfAbsent(name, it -> nanos)
+          >= HostFacts.DEAD.toNanos()) {
+        differsSince.remove(name);
+        if (!toldSilent.remove(name)) {
+          toldSilent.add(name);
         }
-      } else if (toldSilent.remove(name)) {
-        lines.add("The host %s is back.".formatted(name));
+        lines.add("The host %s is %s.".formatted(name, silent ? "silent" : "back"));
       }
     }
     return lines;

@@ -56,7 +56,12 @@ class JournalTest {
     assertThat(readEachSecondFor(30)).containsExactly("bank has lost its replicas.");
 
     bank.down.clear();
-    assertThat(readEachSecondFor(3)).containsExactly("The host c is back.");
+    assertThat(readAfter(1)).isEmpty();
+    bank.down.add("c");
+    assertThat(readEachSecondFor(20)).as("a new leader takes a record for fresh").isEmpty();
+
+    bank.down.clear();
+    assertThat(readEachSecondFor(8)).containsExactly("The host c is back.");
   }
 
   @Test
