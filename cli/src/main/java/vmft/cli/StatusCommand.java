@@ -64,6 +64,9 @@ final class StatusCommand extends Subcommand {
   /** Long enough for several batches. */
   private static final long RATE_MILLIS = 200;
 
+  /** A healthy pair may slow its guest a little for a moment. */
+  private static final double NOTICEABLE_CPU_SHARE = 0.5;
+
   @Parameters(
       arity = "0..1",
       paramLabel = "NAME",
@@ -374,6 +377,12 @@ final class StatusCommand extends Subcommand {
     for (ReplicaReport replica : machine.replicas()) {
       println("  " + describe(replica, partnerOf(replica, machine)));
       replica.warnings().forEach(line -> println("    WARNING: " + line));
+      double share = replica.status().pace().cpuShare();
+      if (share < NOTICEABLE_CPU_SHARE) {
+        printf(
+            "    WARNING: the guest is slowed down to %.0f %% of its speed until a backup has caught up%n",
+            100 * share);
+      }
       replica.status().roster().backups().stream()
           .filter(it -> it.pace() == Roster.Pace.SLOW && !it.host().isEmpty())
           .forEach(

@@ -33,6 +33,7 @@ class StatusCommandTest {
   private volatile String clientsWait;
   private volatile long logBytes = 5;
   private volatile String weakness;
+  private volatile double cpuShare = 1;
   private volatile ReplicaStatus.Tolerance tolerance = ReplicaStatus.Tolerance.NONE;
 
   @Test
@@ -66,6 +67,19 @@ class StatusCommandTest {
               "test-1 is PAUSED: clients wait, because the backup is slow.",
               "  To continue without the backup: ./vmft unprotect test-1")
           .anyMatch(line -> line.startsWith("test-1 is PROTECTED since "));
+    }
+  }
+
+  @Test
+  void guestThatWaitsForANewBackupIsCalledSlow() throws IOException {
+    state = ReplicaState.ADDING_BACKUP;
+    try (ControlSocket socket = listen()) {
+      cpuShare = 0.85;
+      assertThat(vmft("status", "test-1")).doesNotContain("slowed down");
+      cpuShare = 0.05;
+      assertThat(vmft("status", "test-1").lines())
+          .contains(
+              "    WARNING: the guest is slowed down to 5 % of its speed until a backup has caught up");
     }
   }
 
@@ -215,7 +229,7 @@ class StatusCommandTest {
             null,
             state == ReplicaState.PRIMARY,
             1,
-            new ReplicaStatus.Pace(2, 3, 1, 0),
+            new ReplicaStatus.Pace(2, 3, cpuShare, 0),
             new ReplicaStatus.Log(4, logBytes, 8),
             new ReplicaStatus.Pending(6, 7, 9),
             machine,
