@@ -228,7 +228,7 @@ public final class BenchCommand extends Subcommand {
   }
 
   /** What makes the figures differ from those in the manual. Call it before the first run. */
-  private List<String> conditions() {
+  private List<String> conditions() throws IOException {
     double load = ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
     List<String> notes = new ArrayList<>(List.of(text("load average at the start: %.1f", load)));
     if (quick) {
@@ -236,6 +236,10 @@ public final class BenchCommand extends Subcommand {
     }
     if (Engine.DEFAULT.lacksWindows()) {
       notes.add("Linux guests run slower on this host; see ./vmft doctor");
+    }
+    if (beside != null && Lineup.lacksClassArchive(beside)) {
+      notes.add(
+          "the other vmft has no archive of classes, so it starts slowly; build it in a clone");
     }
     return notes;
   }

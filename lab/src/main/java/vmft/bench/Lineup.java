@@ -1,10 +1,12 @@
 package vmft.bench;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import vmft.cli.JavaCommand;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
@@ -31,6 +33,17 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
   /** A step of one contender. */
   interface Turn {
     void take(String contender) throws IOException, InterruptedException;
+  }
+
+  /** A build that has skipped its archive, as those of tools/release do, leaves an empty file. */
+  static boolean lacksClassArchive(Path launcher) throws IOException {
+    File[] archives =
+        launcher
+            .toRealPath()
+            .resolveSibling("lab/target")
+            .toFile()
+            .listFiles((folder, name) -> name.endsWith(".jsa"));
+    return archives != null && Stream.of(archives).anyMatch(it -> it.length() == 0);
   }
 
   /** Each vmft in one way. */
