@@ -20,6 +20,7 @@ import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.mail.Mailbox;
+import vmft.net.netty.GatewayClient;
 import vmft.protocol.ProtocolSettings;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.runtime.NetworkInput;
@@ -42,6 +43,10 @@ import vmft.tas.raft.ArbiterGroup;
 public final class TakeoverRehearsal {
   private static final String GUEST = "kv";
   private static final int TAKEOVERS = 2;
+
+  /** After each takeover. Together they are enough for Java's first compiler. */
+  private static final int ANSWERS = 300;
+
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final long POLL_MILLIS = 10;
 
@@ -65,7 +70,10 @@ public final class TakeoverRehearsal {
   }
 
   private void takeOver() throws IOException, InterruptedException {
-    try (Side first = new Side(boot());
+    MachineId id = MachineId.create("rehearsal");
+    try (RehearsalNetwork network =
+            new RehearsalNetwork(id, ThisHost.address(registry.hosts()), registry.tls());
+        Side first = new Side(boot(id), network);
         RunningReplica primary =
             RunningReplica.elected(first.parts(), null, entry -> {}).orElseThrow()) {
       first.control.answerFor(primary);
@@ -74,26 +82,25 @@ public final class TakeoverRehearsal {
       try (Side second =
               new Side(
                   new OfferedMachine(live, registry.tls(), offer, files, null)
-                      .prepare(Services.NONE));
+                      .prepare(Services.NONE),
+                  network);
           RunningReplica backup = ProtectedRun.join(second.parts(), live, false, PATIENCE, null)) {
         await(primary, ReplicaStatus::isProtected);
         var unused = OfferedMachine.status(live, registry.tls(), PATIENCE);
         await(backup, ReplicaStatus::isProtected);
+        network.awaitAnswers(1, PATIENCE);
         primary.close();
         await(backup, it -> it.state().isLive());
+        network.awaitAnswers(ANSWERS, PATIENCE);
       }
     }
   }
 
-  private PreparedMachine boot() {
+  private PreparedMachine boot(MachineId id) {
     Machine machine = Engine.DEFAULT.machine(config, image, null);
     MachineIdentity self =
         new MachineIdentity(
-            new Term(MachineId.create("rehearsal"), 1),
-            image.sha256(),
-            config.canonicalText(),
-            machine.engineIdentity(),
-            0);
+            new Term(id, 1), image.sha256(), config.canonicalText(), machine.engineIdentity(), 0);
     return new PreparedMachine(
         machine, self, files.text(), DiskAttachment.NONE, Services.NONE, null);
   }
@@ -114,11 +121,14 @@ public final class TakeoverRehearsal {
     private final PreparedMachine prepared;
     private final NetworkInput input = new NetworkInput(Mailbox::isForged);
     private final ReplicaWatch watch = new ReplicaWatch(event -> {}, false, false);
+    private final Mailbox mail = new Mailbox(input::fromHost);
     private final ReplicaControl control;
+    private final GatewayClient cable;
 
-    Side(PreparedMachine prepared) {
+    Side(PreparedMachine prepared, RehearsalNetwork network) {
       this.prepared = prepared;
-      this.control = new ReplicaControl(prepared, "", watch, true, new Mailbox(input::fromHost));
+      this.control = new ReplicaControl(prepared, "", watch, true, mail);
+      this.cable = network.connect(input);
     }
 
     RunningReplica.Parts parts() {
@@ -132,7 +142,7 @@ public final class TakeoverRehearsal {
           registry.tls(),
           settings,
           input,
-          World.withoutNetwork(bytes -> {}).answering(control),
+          new World(mail.before(cable), bytes -> {}).answering(control),
           arbiter,
           claimers.apply(arbiter),
           claimers,
@@ -142,13 +152,14 @@ public final class TakeoverRehearsal {
 
     @Override
     public void close() {
+      cable.close();
       control.close();
       watch.close();
       prepared.machine().close();
     }
   }
 
-  /** The guest has no outputs, so two winners would do no harm. */
+  /** The guest has no real client, so two winners would do no harm. */
   private static final class GrantingArbiter implements TestAndSet {
     @Override
     public CompletionStage<Verdict> testAndSet(Term term, String claimant, Duration timeout) {
