@@ -303,12 +303,21 @@ public final class HostGroup implements AutoCloseable {
 
   /** Stops all processes of a host. Like a host without power, it closes no connection. */
   public void freeze(String host) throws IOException, InterruptedException {
+    signal(host, "freeze", "STOP");
+  }
+
+  public void thaw(String host) throws IOException, InterruptedException {
+    signal(host, "thaw", "CONT");
+  }
+
+  private void signal(String host, String inLab, String signal)
+      throws IOException, InterruptedException {
     if (site.isLab()) {
-      Lab.run("freeze", host);
+      Lab.run(inLab, host);
     } else {
       List<String> numbers =
           processesOn(List.of(host)).stream().map(it -> Long.toString(it.pid())).toList();
-      Programs.run("sh", "-c", "kill -STOP " + String.join(" ", numbers));
+      Programs.run("sh", "-c", "kill -%s %s".formatted(signal, String.join(" ", numbers)));
     }
   }
 

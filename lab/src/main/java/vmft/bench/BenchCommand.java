@@ -96,6 +96,7 @@ public final class BenchCommand extends Subcommand {
     /** What {@code --only} can choose. */
     List<String> parts() {
       return switch (this) {
+        case TAKEOVER -> TakeoverBenchmark.PARTS;
         case PROGRAMS -> ProgramsBenchmark.ALL;
         case SERVICES -> Service.READY_MADE;
         case REPLAY -> TraceCache.NAMES;
@@ -160,7 +161,7 @@ public final class BenchCommand extends Subcommand {
       split = ",",
       description =
           "Measure only these PROGRAMS, or services of SERVICES and REPLAY, such as lua,boot or redis; of COST, hosts, folder, web or recovery;"
-              + " of VOLUME, alone or protected. SERVICES also takes protected, as in redis,protected.")
+              + " of TAKEOVER, kill, freeze, kill-leader or freeze-leader; of VOLUME, alone or protected. SERVICES also takes protected, as in redis,protected.")
   private List<String> only = List.of();
 
   @Option(
@@ -256,7 +257,8 @@ public final class BenchCommand extends Subcommand {
           new IdleBenchmark(bench, images.resolve("idle.elf"))
               .measure(Duration.ofSeconds(quick ? 3 : 10));
       case LATENCY -> latency(bench, 2000).measure();
-      case TAKEOVER -> new TakeoverBenchmark(lineup, images.resolve("kv.elf")).measure();
+      case TAKEOVER ->
+          new TakeoverBenchmark(lineup, images.resolve("kv.elf"), selected(topic)).measure();
       case BACKUPS -> new BackupsBenchmark(lineup, images.resolve("kv.elf")).measure();
       case JOIN -> new JoinBenchmark(lineup, images.resolve("kv.elf")).measure();
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure();
@@ -314,12 +316,10 @@ public final class BenchCommand extends Subcommand {
       if (isGiven("--qemu-runs")) {
         throw VmftException.badInput("--qemu-runs needs the topic PROGRAMS, SERVICES or VOLUME");
       }
-      if (Collections.disjoint(chosen, EnumSet.of(Topic.REPLAY, Topic.COST))
-          && ((beside != null
-                  && Collections.disjoint(chosen, EnumSet.of(Topic.TAKEOVER, Topic.BACKUPS)))
-              || isGiven("--only"))) {
+      if (Collections.disjoint(chosen, EnumSet.of(Topic.REPLAY, Topic.COST, Topic.TAKEOVER))
+          && ((beside != null && !chosen.contains(Topic.BACKUPS)) || isGiven("--only"))) {
         throw VmftException.badInput(
-            "--only and --beside need the topic PROGRAMS, SERVICES, REPLAY, VOLUME or COST; --beside also works with TAKEOVER and BACKUPS");
+            "--only and --beside need the topic PROGRAMS, SERVICES, REPLAY, VOLUME, TAKEOVER or COST; --beside also works with BACKUPS");
       }
     }
     if (beside != null && !(Files.isRegularFile(beside) && Files.isExecutable(beside))) {

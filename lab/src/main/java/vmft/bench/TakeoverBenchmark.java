@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.cluster.ClusterException;
@@ -23,8 +24,13 @@ import vmft.replica.Milestone;
  * Three hosts run a detached machine, and its live replica fails again and again.
  *
  * @param guest kv
+ * @param parts some of {@link #PARTS}
  */
-record TakeoverBenchmark(Lineup lineup, Path guest) {
+record TakeoverBenchmark(Lineup lineup, Path guest, List<String> parts) {
+  private static final String KILL = "kill";
+  static final List<String> PARTS =
+      Stream.concat(Stream.of(KILL), Stream.of(HostFailure.values()).map(it -> it.part)).toList();
+
   private static final long BETWEEN_PINGS_MILLIS = 3;
 
   /** As long as TCP waits. The switch keeps a ping for the new primary, so few get lost. */
@@ -33,22 +39,27 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
   /** Short, so that the figure is the machine's pause and not the client's patience. */
   private static final Duration RETRY_DATAGRAM_AFTER = Duration.ofMillis(10);
 
-  /**
-   * Failures are rare, so the arbiter is quiet again, and the hosts have their standby processes.
-   */
-  private static final int SETTLE_SECONDS = 25;
+  /** Until then, a host whose standby process has become a replica starts the next one. */
+  private static final int SETTLE_SECONDS = 16;
+
+  private static final int QUIET_SECONDS = 3;
+  private static final int QUIET_PERCENT = 40;
+  private static final int MAX_QUIET_CHECKS = 20;
+  private static final int WORK_SECONDS = 3;
 
   private static final int KV_PORT = 7000;
 
   /** Of the primary's whole host. A silent one has frozen or lost power. */
   private enum HostFailure {
-    SILENCE("the host falls silent instead"),
-    SILENCE_OF_LEADER("the silent host led the arbiter"),
-    DEATH_OF_LEADER("the arbiter's leader is killed, too");
+    SILENCE("freeze", "the host falls silent instead"),
+    SILENCE_OF_LEADER("freeze-leader", "the silent host led the arbiter"),
+    DEATH_OF_LEADER("kill-leader", "the arbiter's leader is killed, too");
 
+    private final String part;
     private final String text;
 
-    HostFailure(String text) {
+    HostFailure(String part, String text) {
+      this.part = part;
       this.text = text;
     }
   }
@@ -96,20 +107,18 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
             "clients wait until the backup is live; a second failure is fatal until a new one has joined");
     sheet.note("three hosts with TLS and the client share this machine");
     sheet.note(Lab.isPresent() ? "the client uses a published port" : "the client has a switch");
-    for (int i = 0; i < failures; i++) {
+    for (int i = 0; i < failures && parts.contains(KILL); i++) {
       bench.progress("takeover: failure %d of %d".formatted(i + 1, failures));
       Checkup machine = work(hosts, client);
-      ProcessHandle primary =
-          ProcessHandle.of(machine.holder().orElseThrow().process()).orElseThrow();
+      ProcessHandle primary = primaryOf(machine);
       long killed = micros();
       primary.destroyForcibly();
       client.ask(machine); // the killed process answers no request that is sent now
       double answer = (micros() - killed) / 1e3;
       ReplicaReport survivor = hosts.awaitProtection().holder().orElseThrow();
       Event takeover =
-          Stream.ofNullable(survivor.takeover())
-              .flatMap(List::stream)
-              .filter(it -> it.is(Milestone.Kind.LIVE) && it.atMicros() > killed)
+          stepsSince(killed, survivor)
+              .filter(it -> it.is(Milestone.Kind.LIVE))
               .findFirst()
               .orElseThrow(() -> new ClusterException("the backup did not take over"));
       sheet.add("the backup is live", "ms", (takeover.atMicros() - killed) / 1e3);
@@ -117,7 +126,7 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
       sheet.add("protected again", "ms", (survivor.changedMicros() - killed) / 1e3);
     }
     for (HostFailure failure : HostFailure.values()) {
-      for (int i = 0; i < failures; i++) {
+      for (int i = 0; i < failures && parts.contains(failure.part); i++) {
         bench.progress("takeover: %s, %d of %d".formatted(failure.text, i + 1, failures));
         sheet.add("next answer if " + failure.text, "ms", pause(failure, hosts, client));
       }
@@ -127,12 +136,32 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
   /** Warms the pair up, and returns its status. */
   private Checkup work(HostGroup hosts, Client client) throws IOException, InterruptedException {
     Checkup machine = hosts.awaitProtection();
-    Duration time = Duration.ofSeconds(lineup.bench().quick() ? 0 : SETTLE_SECONDS);
+    if (lineup.bench().quick()) {
+      return machine;
+    }
+    awaitQuiet();
+    Duration time = Duration.ofSeconds(WORK_SECONDS);
     for (long end = System.nanoTime() + time.toNanos(); System.nanoTime() < end; ) {
       client.ask(machine);
       TimeUnit.MILLISECONDS.sleep(BETWEEN_PINGS_MILLIS);
     }
     return hosts.awaitProtection();
+  }
+
+  /**
+   * Failures are rare, so they find the standby processes ready. Here their warm-ups would share
+   * the processors with the takeover, and a busy client would put them off until then.
+   */
+  private void awaitQuiet() throws InterruptedException {
+    TimeUnit.SECONDS.sleep(SETTLE_SECONDS);
+    for (int check = 0; check < MAX_QUIET_CHECKS; check++) {
+      List<ProcessHandle> all = ProcessHandle.current().descendants().toList();
+      if (Proc.watch(all, QUIET_SECONDS).percentOfCore() < QUIET_PERCENT
+          && ProcessHandle.current().descendants().allMatch(all::contains)) {
+        return;
+      }
+    }
+    lineup.bench().progress("takeover: the hosts stay busy, which lengthens the next pause");
   }
 
   /** Returns milliseconds. */
@@ -150,10 +179,29 @@ record TakeoverBenchmark(Lineup lineup, Path guest) {
     long failed = micros();
     client.ask(machine);
     double pause = (micros() - failed) / 1e3;
-    hosts.cutPower(host);
-    hosts.boot(host);
-    hosts.awaitProtection();
+    if (failure == HostFailure.DEATH_OF_LEADER) {
+      hosts.cutPower(host);
+      hosts.boot(host);
+    } else {
+      primaryOf(machine).destroyForcibly(); // a late heartbeat would raise the silence limit
+      hosts.thaw(host);
+    }
+    String steps =
+        stepsSince(failed, hosts.awaitProtection().holder().orElseThrow())
+            .map(it -> "%s %d".formatted(it.name(), (it.atMicros() - failed) / 1000))
+            .collect(Collectors.joining(", "));
+    lineup.bench().progress("takeover: answer after %.0f ms; %s".formatted(pause, steps));
     return pause;
+  }
+
+  private static ProcessHandle primaryOf(Checkup machine) {
+    return ProcessHandle.of(machine.holder().orElseThrow().process()).orElseThrow();
+  }
+
+  private static Stream<Event> stepsSince(long micros, ReplicaReport survivor) {
+    return Stream.ofNullable(survivor.takeover())
+        .flatMap(List::stream)
+        .filter(it -> it.atMicros() > micros);
   }
 
   /** The clock of events. */
