@@ -125,6 +125,7 @@ extra_needs() {
   ! needs_unicorn "$@" || echo unicorn
   service_needs "$@"
   case "$* " in
+    *" --help "* | *" -h "*) ;;
     "soak power "*--upgrade* | "soak upgrade "*) echo passt ;;&
     "soak power "*--postgres* | "soak backups "*) echo postgresql ;;
     "soak connections "*--release*) echo passt ;;&

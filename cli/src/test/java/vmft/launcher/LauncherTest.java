@@ -94,6 +94,13 @@ class LauncherTest {
   }
 
   @Test
+  void helpOfACommandInstallsNoneOfItsClients() throws Exception {
+    machine.withAllTools("17.0.1").tool("apt-get", "");
+    assertThat(machine.vmft("soak", "applications", "--help").exit()).isZero();
+    assertThat(machine.callsOf("apt-get")).isEmpty();
+  }
+
+  @Test
   void publishingNeedsNoFurtherProgram() throws Exception {
     machine.withAllTools("17.0.1").tool("apt-get", "");
     assertThat(machine.vmft("switch", "--publish=8080:80").exit()).isZero();
