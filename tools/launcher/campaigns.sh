@@ -2,17 +2,21 @@
 # vmft test --campaigns: runs the checks in tools/campaigns.txt one after the other.
 #
 # A campaign that ends leaves NAME.result beside its NAME.log. The next run begins with the campaigns that have no result, and
-# then repeats those that have failed.
+# then repeats those that have failed. Short forms have results of their own.
 
-CAMPAIGN_RESULTS=$VMFT_HOME/target/campaigns
-INTERRUPTED='' CONTINUATION=''
+CAMPAIGNS=$VMFT_HOME/target/campaigns
+INTERRUPTED='' CONTINUATION='' SHORT=''
 
-# campaigns_command [--list|--restart] [NAME]...: names may have wildcards.
+# campaigns_command [--short] [--list|--restart] [NAME]...: names may have wildcards.
 campaigns_command() {
   local option='' names name
-  if [[ ${1-} == --list || ${1-} == --restart ]]; then option=$1 && shift; fi
+  while [[ ${1-} == --short || -z $option && ${1-} =~ ^--(list|restart)$ ]]; do
+    if [[ $1 == --short ]]; then SHORT=' --short'; else option=$1; fi
+    shift
+  done
+  CAMPAIGN_RESULTS=$CAMPAIGNS${SHORT:+/short}
   for name in "$@"; do
-    [[ $name != -* ]] || fail 2 "unexpected option '$name'; expected --list or --restart, before the names"
+    [[ $name != -* ]] || fail 2 "unexpected option '$name'; expected --short, and --list or --restart, before the names"
     [[ -n $(campaigns_named "$name") ]] || fail 2 "there is no campaign '$name'; ./vmft test --campaigns --list shows them"
   done
   mapfile -t names < <(campaigns_named "${@:-*}")
@@ -21,11 +25,11 @@ campaigns_command() {
     return
   fi
   mkdir -p "$CAMPAIGN_RESULTS"
-  exec 8<"$CAMPAIGN_RESULTS"
+  exec 8<"$CAMPAIGNS"
   # A child of the last run shares its lock until it has started its own program.
   flock -w 5 8 || fail 3 "campaigns are running in this clone already; ./vmft test --campaigns --list shows their results"
   [[ $option != --restart ]] || (cd "$CAMPAIGN_RESULTS" && rm -f "${names[@]/%/.result}")
-  CONTINUATION="./vmft test --campaigns${*:+ ${*@Q}}"
+  CONTINUATION="./vmft test --campaigns$SHORT${*:+ ${*@Q}}"
   run_campaigns "${names[@]}"
 }
 
@@ -68,9 +72,11 @@ execute_campaign() (
   CI=true bash -c "$1"
 )
 
-# "NAME COMMAND-LINE" of each campaign.
+# "NAME COMMAND-LINE" of each campaign, with one side of each {FULL|SHORT}.
 campaign_lines() {
-  grep '^[a-z]' "$VMFT_HOME/tools/campaigns.txt"
+  local side=1
+  [[ -z $SHORT ]] || side=2
+  sed -E "/^[a-z]/!d; s/\{([^{|}]*)\|([^{|}]*)\}/\\$side/g" "$VMFT_HOME/tools/campaigns.txt"
 }
 
 # campaigns_named PATTERN...

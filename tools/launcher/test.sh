@@ -9,8 +9,9 @@ Usage: ./vmft test [MAVEN-OPTION]...               The quick tests of every modu
        ./vmft test --end-to-end [MAVEN-OPTION]...  Tests with whole clusters, Linux guests and earlier releases.
        ./vmft test CLASS[#METHOD] [MAVEN-OPTION]...
                                                    One test of any kind, with all its output.
-       ./vmft test --campaigns [--list|--restart] [NAME]...
+       ./vmft test --campaigns [--short] [--list|--restart] [NAME]...
                                                    The checks that are too long for CI. Continues after an interruption.
+                                                   --short runs each with few seeds, rounds or minutes.
 
 CI runs the first four. Their full output goes to files in target/.
 

@@ -212,6 +212,20 @@ class TestCommandTest {
   }
 
   @Test
+  void shortFormOfACampaignDoesNotCountAsTheFullOne() throws Exception {
+    machine.tool("step", "");
+    Files.writeString(
+        machine.clone.resolve("tools/campaigns.txt"), "soak  step 1..{900|9} {|--times 1} | cat\n");
+
+    assertThat(machine.vmft("test", "--campaigns", "--short").exit()).isZero();
+
+    assertThat(machine.vmft("test", "--campaigns", "--list", "--short").out()).contains("passed");
+    assertThat(machine.vmft("test", "--campaigns", "--list").out()).contains("pending");
+    assertThat(machine.vmft("test", "--campaigns").exit()).isZero();
+    assertThat(machine.callsOf("step")).containsExactly("step 1..9 --times 1", "step 1..900");
+  }
+
+  @Test
   void lintChecksEveryShellScriptAndFailsWithShellcheck() throws Exception {
     machine.tool("shellcheck", "[[ $* != *by-line* ]]");
     machine.bash(
