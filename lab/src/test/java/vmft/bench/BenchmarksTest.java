@@ -49,10 +49,13 @@ class BenchmarksTest {
 
   @Test
   void measuresTakeoverAndArrivalOfSpare() throws Exception {
-    new TakeoverBenchmark(new Lineup(bench, Optional.empty(), 0), IMAGES.resolve("kv.elf"))
+    new TakeoverBenchmark(
+            new Lineup(bench, Optional.empty(), 0),
+            IMAGES.resolve("kv.elf"),
+            TakeoverBenchmark.PARTS)
         .measure();
     Section section = bench.takeSections(List.of()).get(0);
-    assertThat(section.figures()).hasSize(4).allMatch(figure -> figure.median() > 0);
+    assertThat(section.figures()).hasSize(6).allMatch(figure -> figure.median() > 0);
     assertThat(section.figures().get(2).median()).isGreaterThan(section.figures().get(0).median());
   }
 
