@@ -317,7 +317,8 @@ public final class HostGroup implements AutoCloseable {
     } else {
       List<String> numbers =
           processesOn(List.of(host)).stream().map(it -> Long.toString(it.pid())).toList();
-      Programs.run("sh", "-c", "kill -%s %s".formatted(signal, String.join(" ", numbers)));
+      // Some end meanwhile.
+      Programs.run("sh", "-c", "kill -%s %s || true".formatted(signal, String.join(" ", numbers)));
     }
   }
 

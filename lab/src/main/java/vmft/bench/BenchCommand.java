@@ -350,7 +350,9 @@ public final class BenchCommand extends Subcommand {
   }
 
   private List<String> selected(Topic topic) {
-    return topic.parts().stream().filter(name -> only.isEmpty() || only.contains(name)).toList();
+    List<String> named = topic.parts().stream().filter(only::contains).toList();
+    // Release 1.0.0 runs all of TAKEOVER beside the parts of another topic.
+    return only.isEmpty() || (topic == Topic.TAKEOVER && named.isEmpty()) ? topic.parts() : named;
   }
 
   private static Path images() {

@@ -20,6 +20,12 @@ class BenchCommandTest {
     assertRefused("bench PROGRAMS --qemu-runs 4", "--qemu-runs");
   }
 
+  @Test
+  void takeoverNeedsNoPartBesideThoseOfAnotherTopic() {
+    String[] arguments = "bench --check-options TAKEOVER COST --only hosts".split(" ");
+    assertThat(Main.commandLineFor(arguments).execute(arguments)).isZero();
+  }
+
   private static void assertRefused(String command, String named) {
     String[] arguments = command.split(" ");
     StringWriter err = new StringWriter();
