@@ -68,6 +68,8 @@ execute_campaign() (
   if [[ $1 =~ tools/lab\ .*\./vmft\ ([^\;]*) ]]; then
     # shellcheck disable=SC2086  # split into words
     prepare_command ${BASH_REMATCH[1]} && ensure wirefilter ip || exit
+  elif [[ $1 == tools/compare-gdb* ]]; then
+    prepare_command qemu && ensure qemu-system-riscv64 gdb-multiarch || exit
   fi
   CI=true bash -c "$1"
 )
