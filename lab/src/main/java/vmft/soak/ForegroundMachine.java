@@ -76,7 +76,8 @@ record ForegroundMachine(HostGroup hosts, Path guest, Function<String, List<Stri
     awaitBackup();
     for (String host : REPLICAS) {
       VmftProcess old = replica(host);
-      if (old.is(it -> it.state().isLive())) {
+      // If a newer release has taken over, the old replica's last status may still say live.
+      if (old.is(it -> it.state().isLive()) && count(it -> it.state().isLive()) == 1) {
         Await.success(
             () -> old.handOver(HAND_OVER), HostGroup.PATIENCE, host + " did not hand over");
         await(() -> !old.is(it -> it.state().isLive()), host + " stayed live");
