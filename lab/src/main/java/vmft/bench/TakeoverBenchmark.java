@@ -183,6 +183,7 @@ record TakeoverBenchmark(Lineup lineup, Path guest, List<String> parts) {
       hosts.cutPower(host);
       hosts.boot(host);
     } else {
+      primaryOf(machine).descendants().forEach(ProcessHandle::destroyForcibly);
       primaryOf(machine).destroyForcibly(); // a late heartbeat would raise the silence limit
       hosts.thaw(host);
     }
