@@ -70,6 +70,8 @@ execute_campaign() (
     prepare_command ${BASH_REMATCH[1]} && ensure wirefilter ip || exit
   elif [[ $1 == tools/compare-gdb* ]]; then
     prepare_command qemu && ensure qemu-system-riscv64 gdb-multiarch || exit
+  elif [[ $1 == './vmft test '* ]]; then
+    (prepare_tests && build_stale guests tests) || exit # or each campaign would compile every module again
   fi
   CI=true bash -c "$1"
 )

@@ -11,7 +11,7 @@ Usage: ./vmft test [MAVEN-OPTION]...               The quick tests of every modu
                                                    One test of any kind, with all its output.
        ./vmft test --campaigns [--short] [--list|--restart] [NAME]...
                                                    The checks that are too long for CI. Continues after an interruption.
-                                                   --short runs each with few seeds, rounds or minutes.
+                                                   --short runs each with few seeds, rounds, cases or minutes.
 
 CI runs the first four. Their full output goes to files in target/.
 

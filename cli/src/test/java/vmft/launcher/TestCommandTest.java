@@ -226,6 +226,17 @@ class TestCommandTest {
   }
 
   @Test
+  void campaignsOfTestsShareOneBuild() throws Exception {
+    Files.writeString(
+        machine.clone.resolve("tools/campaigns.txt"),
+        "one  ./vmft test --help\ntwo  ./vmft test --help\n");
+
+    assertThat(machine.vmft("test", "--campaigns").exit()).isZero();
+
+    assertThat(machine.callsOf("mvn")).filteredOn(it -> it.contains("-DskipTests")).hasSize(1);
+  }
+
+  @Test
   void lintChecksEveryShellScriptAndFailsWithShellcheck() throws Exception {
     machine.tool("shellcheck", "[[ $* != *by-line* ]]");
     machine.bash(
