@@ -1,6 +1,7 @@
 package vmft.host.loops;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,6 +24,9 @@ public final class DrainCommand {
     /** Whether a process has the lock of the machine's folder. */
     boolean hasProcess(String machine) throws IOException;
   }
+
+  /** A working {@code vmft host} records a drain within seconds. */
+  private static final Duration RECORD = Duration.ofMinutes(2);
 
   private final Context context;
   private final Host host;
@@ -73,7 +77,10 @@ public final class DrainCommand {
         .run(() -> findReplicas(drain))
         .then(
             done -> {
-              if (remaining.isEmpty() && recorded) {
+              if (!recorded) {
+                return awaitRecord();
+              }
+              if (remaining.isEmpty()) {
                 poll.restart();
                 return Poll.done(drain);
               }
@@ -81,6 +88,15 @@ public final class DrainCommand {
                   "Waiting for %s to leave this host; ./vmft status says more.",
                   String.join(", ", remaining));
             });
+  }
+
+  private Promise<Optional<Drain>> awaitRecord() {
+    if (poll.hasLasted(RECORD)) {
+      throw new VmftException(
+          Failure.FAILED,
+          "./vmft host has not told the other hosts about the drain; see its log. It keeps trying until you type: ./vmft host drain --cancel");
+    }
+    return poll.again("Waiting for ./vmft host to tell the other hosts about the drain.");
   }
 
   private void findReplicas(Drain drain) throws IOException {

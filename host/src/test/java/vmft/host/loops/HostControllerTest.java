@@ -49,7 +49,7 @@ class HostControllerTest {
           new Supervisor(context, fake(Supervisor.Host.class, processors -> 1)),
           () -> true);
 
-  private static <T> T fake(Class<T> port, Function<String, Object> answers) {
+  static <T> T fake(Class<T> port, Function<String, Object> answers) {
     return port.cast(
         Proxy.newProxyInstance(
             port.getClassLoader(),
