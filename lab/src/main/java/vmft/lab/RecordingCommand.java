@@ -8,6 +8,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import picocli.CommandLine.Mixin;
@@ -68,16 +69,16 @@ abstract class RecordingCommand extends Subcommand {
         Executors.newSingleThreadScheduledExecutor(Daemon.threads("progress"));
     try (TraceFolder traces = TraceFolder.of(folder)) {
       Path trace = traces.file("recording");
-      Future<?> recording =
-          report(
-              progress,
-              () -> "recording: %,d kB of trace".formatted(trace.toFile().length() / 1000));
-      record(options, trace, seed, digests, Duration.ofSeconds(seconds));
-      recording.cancel(false);
+      AtomicBoolean recorded = new AtomicBoolean();
       var unused =
           report(
               progress,
-              () -> "replaying; each replay takes at least as long as the guest has computed");
+              () ->
+                  recorded.get()
+                      ? "replaying; each replay takes at least as long as the guest has computed"
+                      : "recording: %,d kB of trace".formatted(trace.toFile().length() / 1000));
+      record(options, trace, seed, digests, Duration.ofSeconds(seconds));
+      recorded.set(true);
       return TraceCommand.read(trace, err(), reader -> examine(traces, trace, reader).code());
     } finally {
       progress.shutdownNow();
