@@ -20,11 +20,13 @@ import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.FreePorts;
 import vmft.core.VmftException;
+import vmft.host.HostService;
 import vmft.host.loops.Notes;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
 import vmft.host.records.TimeSpan;
 import vmft.tas.raft.ArbiterGroup;
+import vmft.tas.raft.ArbiterServer;
 import vmft.tls.Enrolment;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
@@ -96,7 +98,7 @@ abstract class EnrolCommand extends Subcommand {
     if ((name != null && !name.equals(hosts.self()))
         || (address != null && !hosts.members().contains(new Host(hosts.self(), address)))) {
       throw new IOException(
-          "this computer is already the host %s at %s; leave out --name and --address"
+          "this computer is already the host %s at %s; leave out --name and --address, or see 'Leave a cluster' in OPERATING.md"
               .formatted(hosts.self(), ThisHost.address(hosts)));
     }
   }
@@ -110,12 +112,20 @@ abstract class EnrolCommand extends Subcommand {
                 .replaceFirst("\\..*", "");
     Host self = new Host(own, address != null ? address : ownAddress());
     HostAndPort arbiter = new HostAndPort(self.host(), self.port(ArbiterGroup.PORT));
-    if (arbiter.toListenAddress().isUnresolved() || !FreePorts.isFree(arbiter.toListenAddress())) {
+    if (!canListen(arbiter)) {
       throw new IOException(
           "cannot listen on %s; free that port, or name an --address of this computer"
               .formatted(arbiter));
     }
+    if (http != null && !canListen(http)) {
+      throw new IOException("cannot listen on %s; choose another --http".formatted(http));
+    }
     return self;
+  }
+
+  private static boolean canListen(HostAndPort address) {
+    InetSocketAddress resolved = address.toListenAddress();
+    return !resolved.isUnresolved() && FreePorts.isFree(resolved);
   }
 
   /** Only asks the routing table; no packet leaves. */
@@ -139,17 +149,28 @@ abstract class EnrolCommand extends Subcommand {
   }
 
   /** Returns the names of all hosts. */
-  private List<String> awaitVote(Hosts hosts, HostStart service) throws InterruptedException {
+  private List<String> awaitVote(Hosts hosts, HostStart service)
+      throws IOException, InterruptedException {
     Notes notes = new Notes(System::nanoTime, this::note);
     try (Registry registry = new Registry(hosts, TlsSettings.betweenHosts(service.certs()))) {
       for (long end = System.nanoTime() + PATIENCE.toNanos();
           System.nanoTime() - end < 0;
           TimeUnit.MILLISECONDS.sleep(POLL_MILLIS)) {
+        Optional<String> failure = service.failure();
+        if (failure.isPresent()) {
+          throw new VmftException(Failure.UNREACHABLE, failure.get());
+        }
         try {
           Fleet fleet = registry.read(READ);
           if (fleet.host(hosts.self()).filter(HostRecord::votes).isPresent()
               && registry.voting(fleet).contains(hosts.self())) {
-            return fleet.hosts().stream().map(HostRecord::name).sorted().toList();
+            HostService.refuseClone(registry);
+            List<String> members =
+                ArbiterServer.members(
+                    ArbiterGroup.of(Hosts.read(service.certs()).orElse(hosts)), registry.tls());
+            if (members.contains(hosts.self())) {
+              return members;
+            }
           }
         } catch (IOException e) {
           // The service is starting, and its log says what it waits for.
@@ -224,7 +245,7 @@ abstract class EnrolCommand extends Subcommand {
       if (hosts.members().stream()
           .noneMatch(it -> !it.name().equals(hosts.self()) && it.host().equals(server.host()))) {
         throw new IOException(
-            "this computer is already the host %s of a cluster without another host at %s; see 'Leave a cluster' in OPERATING.md"
+            "this computer is already the host %s, and %s is none of its peers; see 'Leave a cluster' in OPERATING.md"
                 .formatted(hosts.self(), server.host()));
       }
     }

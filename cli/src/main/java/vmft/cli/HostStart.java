@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.core.DurableFile;
 import vmft.core.UserFolders;
@@ -33,6 +34,9 @@ interface HostStart {
    * @return one line for the operator
    */
   String start(List<String> options) throws IOException, InterruptedException;
+
+  /** One line for the operator, if the service has ended since {@link #start}. */
+  Optional<String> failure() throws IOException, InterruptedException;
 
   /** The Debian package leaves it to systemd. */
   static HostStart here() {
@@ -64,12 +68,12 @@ interface HostStart {
 
     @Override
     public String start(List<String> options) throws IOException {
-      if (FolderLock.isTaken(MachineFolder.ofHost(Hosts.read(certs).orElseThrow()))) {
+      if (hasLock()) {
         if (!options.isEmpty() && !runsWith(options)) {
           throw new IOException(
               "./vmft host runs already, so it cannot get "
                   + String.join(" ", options)
-                  + "; end it first");
+                  + "; end it first with kill");
         }
         return "./vmft host runs already.";
       }
@@ -80,6 +84,29 @@ interface HostStart {
       Files.writeString(lastProcess(), Long.toString(service.pid()));
       return "The service is process %d, and logs to %s. After a reboot, type: ./vmft %s"
           .formatted(service.pid(), log, String.join(" ", arguments));
+    }
+
+    @Override
+    public Optional<String> failure() throws IOException {
+      // A service that was started by hand has no such file, and one that is starting has no lock.
+      if (!Files.exists(lastProcess())
+          || Files.exists(Path.of("/proc", Files.readString(lastProcess())))
+          || hasLock()) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          new String(Files.readAllBytes(Path.of(log())), UTF_8)
+              .lines()
+              .reduce((earlier, later) -> later)
+              .map(
+                  last ->
+                      "the service has ended; %s says: %s"
+                          .formatted(log(), last.replaceFirst("^vmft: ", "")))
+              .orElse("the service has ended without a message; check free memory and disk space"));
+    }
+
+    private boolean hasLock() throws IOException {
+      return FolderLock.isTaken(MachineFolder.ofHost(Hosts.read(certs).orElseThrow()));
     }
 
     private Path lastProcess() {
@@ -128,12 +155,20 @@ interface HostStart {
       return "vmft.service runs, and starts at each boot.";
     }
 
-    private static void run(String... command) throws IOException, InterruptedException {
+    @Override
+    public Optional<String> failure() throws IOException, InterruptedException {
+      return run("systemctl", "show", "--property=MainPID", "--value", "vmft").equals("0")
+          ? Optional.of("vmft.service has ended; see " + log() + ", and then repeat this command")
+          : Optional.empty();
+    }
+
+    private static String run(String... command) throws IOException, InterruptedException {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
       String said = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
       if (process.waitFor() != 0) {
         throw new IOException("'%s' has failed: %s".formatted(String.join(" ", command), said));
       }
+      return said;
     }
   }
 }

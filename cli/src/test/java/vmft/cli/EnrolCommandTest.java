@@ -3,6 +3,8 @@ package vmft.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,6 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.FreePorts;
+import vmft.tas.raft.ArbiterGroup;
+import vmft.tas.raft.ArbiterServer;
+import vmft.tls.Enrolment;
+import vmft.tls.Hosts;
+import vmft.tls.TlsSettings;
 
 /** Each host is set up with one command, on a loopback address of its own. */
 @Tag("end-to-end")
@@ -80,11 +87,40 @@ class EnrolCommandTest {
     kill(services.get(0));
     assertThat(b.run(1, "doctor")).contains("a: no connection to 127.0.0.11:", "not checked for a");
     enrol("d", joinIn(b.run(0, "host invite")));
+    TlsSettings tls = TlsSettings.betweenHosts(folder.resolve("b/certs"));
+    ArbiterGroup withA = ArbiterGroup.of(Hosts.read(folder.resolve("b/certs")).orElseThrow());
     b.run(0, "host remove a");
+    assertThat(ArbiterServer.members(withA, tls)).containsExactly("b", "c", "d");
     b.awaitProtected("echo", "PRIMARY");
     assertThat(b.run(0, "ps")).containsPattern("echo +PROTECTED +b +d ");
     assertThat(Files.readString(folder.resolve("c/data/vmft/host.log")))
         .containsSubsequence(
             "echo runs on a, with a backup on b.", "echo continues on b, after it had run on a.");
+  }
+
+  @Test
+  void hostThatHasLostItsAddressSaysSo() throws Exception {
+    new Enrolment(folder.resolve("a/certs"), new Hosts.Host("a", "203.0.113.9")).found();
+
+    computer("a")
+        .start("host")
+        .awaitMessage("203.0.113.9, which is no address of this computer")
+        .awaitExit(2);
+  }
+
+  @Test
+  void busyPortOfThePageIsNamedInsteadOfAwaited() throws Exception {
+    try (ServerSocket taken =
+        new ServerSocket(FreePorts.next(), 1, InetAddress.getLoopbackAddress())) {
+      String init =
+          "host init --name a --address 127.0.0.11:%d --http %d"
+              .formatted(port, taken.getLocalPort());
+      computer("a").start(init).awaitMessage("choose another --http").awaitExit(2);
+      assertThat(Hosts.read(folder.resolve("a/certs"))).isEmpty();
+
+      enrol("a", "host init");
+      kill(services.get(0));
+      computer("a").start(init).awaitMessage("says: cannot listen on 127.0.0.1:").awaitExit(4);
+    }
   }
 }

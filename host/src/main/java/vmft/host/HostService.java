@@ -13,6 +13,7 @@ import vmft.control.Registry;
 import vmft.control.SingleSwitches;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
+import vmft.core.FreePorts;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.host.commands.HostDrain;
@@ -169,6 +170,13 @@ public record HostService(
           members -> save(members, registry.tls(), sink));
     } catch (ArbiterServer.StartException e) {
       refuseClone(registry); // it cannot listen if its name leads to the real host
+      String address = ThisHost.address(registry.hosts());
+      if (!FreePorts.isFree(TlsSettings.listenAddress(address, 0))) {
+        throw new IOException(
+            "host %s cannot listen on %s, which is no address of this computer; give it that address again, or see 'Leave a cluster' in OPERATING.md"
+                .formatted(registry.hosts().self(), address),
+            e);
+      }
       throw e;
     }
   }

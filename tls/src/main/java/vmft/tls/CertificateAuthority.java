@@ -231,7 +231,8 @@ public final class CertificateAuthority {
     String said = new String(keytool.getInputStream().readAllBytes(), UTF_8).strip();
     try {
       if (keytool.waitFor() != 0) {
-        throw new IOException("no certificate for " + alias + ": " + said);
+        String cause = said.replaceFirst("(?s).*keytool error: ([\\w.]+Exception: )?", "");
+        throw new IOException("no certificate for " + alias + ": " + cause);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -89,7 +89,7 @@ public record Enrolment(Path certs, Host self) {
         }
         if (!(e instanceof ConnectException) || attempt == ATTEMPTS) {
           throw new IOException(
-              "cannot reach %s (%s); check the firewall, that ./vmft host runs there, and that the token is not revoked"
+              "cannot reach %s (%s); check the firewall, that ./vmft host runs there, and that the token is not revoked. ./vmft host invite works on any host"
                   .formatted(Sockets.format(server), Sockets.describe(e)),
               e);
         }

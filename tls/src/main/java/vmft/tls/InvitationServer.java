@@ -8,11 +8,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -127,9 +129,13 @@ public final class InvitationServer implements AutoCloseable {
     for (Host member : members) {
       if (member.name().equals(host.name()) || member.address().equals(host.address())) {
         return List.of(
-            "the hosts already have %s at %s; choose another --name or --address, or first type on a host: ./vmft host remove %1$s"
+            "the hosts already have %s at %s; choose another --name or --address, or, if that host is gone, type on another: ./vmft host remove %1$s"
                 .formatted(member.name(), member.address()));
       }
+    }
+    Optional<String> fault = faultOfAddress(host, source);
+    if (fault.isPresent()) {
+      return List.of(fault.get() + "; leave out --address, or name one that all hosts reach");
     }
     members.add(host);
     byte[] authority = Files.readAllBytes(CertificateAuthority.keyIn(invitations.certs()));
@@ -140,6 +146,18 @@ public final class InvitationServer implements AutoCloseable {
         "",
         hosts.with(host.name(), members).format(),
         Base64.getEncoder().encodeToString(authority));
+  }
+
+  /** Judged here, because a name can mean something else on the new host. */
+  static Optional<String> faultOfAddress(Host host, InetAddress source) {
+    try {
+      InetAddress named = InetAddress.getByName(host.host());
+      return named.isAnyLocalAddress() || (named.isLoopbackAddress() && !source.isLoopbackAddress())
+          ? Optional.of("other hosts cannot reach this computer at " + host.host())
+          : Optional.empty();
+    } catch (UnknownHostException e) {
+      return Optional.of("the inviting host cannot resolve the name " + host.host());
+    }
   }
 
   private void stopListening() {

@@ -125,6 +125,15 @@ class EnrolmentTest {
   }
 
   @Test
+  void addressThatNoOtherHostReachesIsRefused() throws IOException {
+    assertRefused(new Host("b", "0.0.0.0"), token.text(), "cannot reach this computer at 0.0.0.0");
+
+    Host local = new Host("b", "127.0.0.1");
+    assertThat(InvitationServer.faultOfAddress(local, InetAddress.getByName(B.host()))).isPresent();
+    assertThat(InvitationServer.faultOfAddress(local, InetAddress.getLoopbackAddress())).isEmpty();
+  }
+
+  @Test
   void nameAndAddressOfAMemberAreRefused() {
     for (Host host :
         List.of(new Host("a", B.address()), new Host("b", "10.0.0.1"), new Host("a", "10.0.0.1"))) {

@@ -130,6 +130,11 @@ public final class ArbiterServer implements AutoCloseable {
     return Membership.remove(cluster, tls, id);
   }
 
+  /** The hosts as the leader knows them; empty without a leader. A host's own list can be stale. */
+  public static List<String> members(ArbiterGroup cluster, TlsSettings tls) throws IOException {
+    return Membership.members(cluster, tls);
+  }
+
   /** Lets a host lead, so that a benchmark can choose whether a failure strikes the leader. */
   public static void giveLeadTo(ArbiterGroup cluster, TlsSettings tls, String id)
       throws IOException {

@@ -391,6 +391,19 @@ final class Membership {
     client.change(leader, members);
   }
 
+  /** See {@link ArbiterServer#members}. */
+  static List<String> members(ArbiterGroup cluster, TlsSettings tls) throws IOException {
+    try (GroupClient client = new GroupClient(cluster, tls, ANSWER_TIMEOUT)) {
+      return client.askAll().values().stream()
+          .filter(View::leads)
+          .limit(1)
+          .flatMap(leader -> leader.peers().stream())
+          .map(peer -> peer.getId().toString())
+          .sorted()
+          .toList();
+    }
+  }
+
   /** See {@link ArbiterServer#remove}. */
   static boolean remove(ArbiterGroup cluster, TlsSettings tls, String id) throws IOException {
     long end = System.nanoTime() + REMOVAL.toNanos();
@@ -405,7 +418,10 @@ final class Membership {
             views.stream()
                 .filter(View::leads)
                 .findFirst()
-                .orElseThrow(() -> new IOException("no majority of the hosts answers"));
+                .orElseThrow(
+                    () ->
+                        new IOException(
+                            "no majority of the hosts answers; start them, or see 'If a majority is lost for good' in TROUBLESHOOTING.md"));
         List<RaftPeer> members = new ArrayList<>(leader.peers());
         if (!members.removeIf(peer -> peer.getId().toString().equals(id))) {
           if (answers.containsKey(id)) {
