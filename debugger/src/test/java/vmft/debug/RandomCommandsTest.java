@@ -94,6 +94,9 @@ class RandomCommandsTest {
     private final List<String> history = new ArrayList<>();
     private boolean impatient;
 
+    /** With its answer. The next move in its direction passes a watchpoint that it has reported. */
+    private String lastMove = "";
+
     Session(Debugger debugger, StateDigested end, long seed) {
       this.debugger = debugger;
       this.end = end;
@@ -113,7 +116,6 @@ class RandomCommandsTest {
     }
 
     private void command() throws IOException {
-      impatient = false;
       switch (random.nextInt(12)) {
         case 0 -> goTo(random.nextLong(end.count()));
         case 1 -> {
@@ -130,6 +132,7 @@ class RandomCommandsTest {
         case 4 -> {
           impatient = true;
           move(random.nextBoolean() ? "vCont;c" : "bc");
+          impatient = false;
         }
         case 5 -> thereAndBack();
         case 6 -> backAndThere();
@@ -168,11 +171,14 @@ class RandomCommandsTest {
     private void thereAndBack() throws IOException {
       Position start = debugger.position();
       boolean stopsAtStart = breakpoints.contains(debugger.machine().hart().pc());
+      boolean passes = lastMove.startsWith("vCont") && lastMove.contains("watch");
       String reason = move("vCont;c");
       Position stop = debugger.position();
       if (reason.equals(BREAKPOINT)) {
         assertThat(breakpoints).as("%s", history).contains(debugger.machine().hart().pc());
-        move("bc");
+        if (move("bc").contains("watch") && passes) {
+          move("bs");
+        }
         assertThat(debugger.position()).as("%s", history).isLessThanOrEqualTo(start);
         assertThat(debugger.position().equals(start) || !stopsAtStart).as("%s", history).isTrue();
       } else if (reason.contains("watch")) {
@@ -187,10 +193,13 @@ class RandomCommandsTest {
     private void backAndThere() throws IOException {
       Position start = debugger.position();
       boolean stopsAtStart = breakpoints.contains(debugger.machine().hart().pc());
+      boolean passes = lastMove.startsWith("b") && lastMove.contains("watch");
       String reason = move("bc");
       if (reason.equals(BREAKPOINT)) {
         assertThat(breakpoints).as("%s", history).contains(debugger.machine().hart().pc());
-        move("vCont;c");
+        if (move("vCont;c").contains("watch") && passes) {
+          move("vCont;s:1;c");
+        }
         assertThat(debugger.position()).as("%s", history).isGreaterThanOrEqualTo(start);
         assertThat(debugger.position().equals(start) || !stopsAtStart).as("%s", history).isTrue();
       } else if (reason.contains("watch")) {
@@ -205,6 +214,7 @@ class RandomCommandsTest {
     private String move(String packet) throws IOException {
       history.add(packet);
       String answer = gdb.ask(packet);
+      lastMove = packet + " " + answer;
       history.add(debugger.position() + " " + answer);
       assertThat(answer).as("%s", history).matches("T0[025]thread:01;.*");
       look();
