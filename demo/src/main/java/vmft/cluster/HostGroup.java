@@ -64,6 +64,11 @@ public final class HostGroup implements AutoCloseable {
     LOOPBACK,
     /** The same, with TLS between them. */
     LOOPBACK_WITH_TLS,
+    /**
+     * Like {@link #LOOPBACK}, but only the last host has 127.0.0.1. The claims of de3c8ab0 name a
+     * host only by its address.
+     */
+    LOOPBACK_APART,
     /** Network namespaces, whose links can be cut. */
     LAB,
     /** Each also has a disk, which loses what was not synced. Needs root. */
@@ -92,10 +97,7 @@ public final class HostGroup implements AutoCloseable {
     powered.addAll(names);
     this.folder = DurableFile.createFolders(folder).toAbsolutePath();
     this.site = site;
-    List<Host> members =
-        names.stream()
-            .map(host -> new Host(host, site.isLab() ? host : "127.0.0.1:" + FreePorts.next()))
-            .toList();
+    List<Host> members = names.stream().map(host -> new Host(host, newAddress(host))).toList();
     Hosts list = Hosts.create(names.get(0), members);
     for (String host : names) {
       if (site.hasDisks()) {
@@ -113,10 +115,15 @@ public final class HostGroup implements AutoCloseable {
     registry = new Registry(list, tls);
   }
 
+  private String newAddress(String host) {
+    int number = site == Site.LOOPBACK_APART ? names.size() - names.indexOf(host) : 1;
+    return site.isLab() ? host : "127.0.0." + number + ":" + FreePorts.next();
+  }
+
   /** Returns the host's home folder, with the certificate that it needs. */
   private Path certify(String host) throws IOException {
     Path home = DurableFile.createFolders(home(host));
-    if (site != Site.LOOPBACK) {
+    if (site.isLab() || site == Site.LOOPBACK_WITH_TLS) {
       Path issued = CertificateAuthority.in(folder.resolve("certs")).certify(List.of(host));
       for (String file : List.of("ca.pem", "cert.pem", "key.pem")) {
         DurableFile.replace(

@@ -94,7 +94,7 @@ public final class SoakPowerCommand extends Demo {
 
   @Override
   protected Result run() throws IOException, InterruptedException {
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK)) {
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK_APART)) {
       if (upgrade != null && !upgrade.isEmpty()) {
         hosts.use(ForegroundMachine.release(upgrade));
       }
@@ -135,7 +135,7 @@ public final class SoakPowerCommand extends Demo {
 
   private String cutPower(int round) throws IOException, InterruptedException {
     if (service instanceof Database server && fillMiB > 0) {
-      server.runInGuest("head -c %dM /dev/urandom >/dev/shm/fill".formatted(fillMiB));
+      server.runInGuest("head -c %d /dev/urandom >/dev/shm/fill".formatted(fillMiB << 20));
     }
     if (upgrade != null && upgrade.isEmpty()) {
       upgrade(HostGroup.laterRelease(round), "a later release");
