@@ -41,7 +41,9 @@ class ReadyMadeGuestsTest {
             "/usr/lib/postgresql/*/bin/psql -d \"user=postgres password=$(cat /var/lib/postgresql/password)\""
                 + " -At -P pager=off -c 'create table t as select generate_series(1, 100000) n'"
                 + " -c 'select sum(n) from t'")
-        .awaitOutput("5000050000");
+        .awaitOutput("5000050000")
+        .type("echo shm $(stat -c %a /dev/shm)")
+        .awaitOutput("shm 1777");
   }
 
   @Test
