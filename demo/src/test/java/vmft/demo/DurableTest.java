@@ -22,6 +22,8 @@ import vmft.cluster.VmftProcess;
 import vmft.event.Event;
 import vmft.protocol.ReplicaState;
 import vmft.store.SnapshotFile;
+import vmft.store.StoreEnd;
+import vmft.store.StoreFolder;
 
 /** A durable machine on three local hosts, with the commands that operators type. */
 @Tag("end-to-end")
@@ -148,6 +150,10 @@ class DurableTest {
           PATIENCE,
           () -> "the later release did not take over");
       awaitStatus("it runs on b");
+      // An idle guest's log is written late, and every release continues a store without one.
+      long count = later.status().orElseThrow().count();
+      StoreFolder store = new StoreFolder(newest("b", "/store-\\w+"));
+      Await.until(() -> StoreEnd.count(store) > count, PATIENCE, () -> "the store got no log");
       hosts.cutPower();
 
       hosts.use(HostGroup.laterRelease(2));
