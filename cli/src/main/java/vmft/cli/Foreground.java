@@ -247,7 +247,11 @@ final class Foreground {
     }
     if (now.health().gaps().stream()
         .anyMatch(it -> it.kind() == Health.Kind.BACKUP || it.kind() == Health.Kind.REPLICA)) {
-      reportLoss(now);
+      if (pair.isEmpty() || hasLostPartner(now)) {
+        reportLoss(now);
+      } else {
+        gaps.onceItLasts(now.sentence());
+      }
       for (EmbeddedHosts.Replica replica : hosts.replicas()) {
         if (hasFailed(replica) && reportedFailures.add(replica.process().pid())) {
           print("A replica has ended; see %s".formatted(replica.log()));
@@ -256,6 +260,13 @@ final class Foreground {
     } else {
       gaps.onceItLasts(now.sentence());
     }
+  }
+
+  /** Silence proves no loss: at a power-off, replicas end before the arbiter knows why. */
+  private static boolean hasLostPartner(Checkup now) {
+    return now.replicas()
+        .map(it -> it.status().state())
+        .anyMatch(it -> it.isClaiming() || it.isUnprotected());
   }
 
   private void reportLoss(Checkup now) {
@@ -270,10 +281,8 @@ final class Foreground {
       print(
           "NOT PROTECTED: protection is turned off. To turn it on: ./vmft reprotect "
               + machine.name());
-    } else if (now.report().isPresent()) {
-      print("NOT PROTECTED: a replica is gone. The machine continues and gets a new backup.");
     } else {
-      print(now.sentence());
+      print("NOT PROTECTED: a replica is gone. The machine continues and gets a new backup.");
     }
   }
 

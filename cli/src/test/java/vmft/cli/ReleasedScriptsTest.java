@@ -91,6 +91,7 @@ class ReleasedScriptsTest {
     String output = computer.run(0, "protect hello --dir logs");
 
     assertThat(steadyLines(output)).isNotEmpty().isEqualTo(steadyLines(alone));
+    assertThat(output).doesNotContain("NOT ANSWER");
     assertThat(folder.resolve("logs")).isNotEmptyDirectory();
     computer.run(2, "protect hello --dir logs");
   }
