@@ -76,10 +76,7 @@ record ForegroundMachine(HostGroup hosts, Path guest, Function<String, List<Stri
     awaitBackup();
     for (String host : REPLICAS) {
       VmftProcess old = replica(host);
-      // If a newer release has taken over, the old replica's last status may still say live.
-      if (old.is(it -> it.state().isLive()) && count(it -> it.state().isLive()) == 1) {
-        Await.success(
-            () -> old.handOver(HAND_OVER), HostGroup.PATIENCE, host + " did not hand over");
+      if (Await.success(() -> handOver(old), HostGroup.PATIENCE, host + " did not hand over")) {
         await(() -> !old.is(it -> it.state().isLive()), host + " stayed live");
       }
       old.kill();
@@ -95,6 +92,18 @@ record ForegroundMachine(HostGroup hosts, Path guest, Function<String, List<Stri
       }
     }
     awaitBackup();
+  }
+
+  /**
+   * Returns false if the replica does not run the machine. A newer release may take it over at any
+   * time, and the replica's last status may then still say live.
+   */
+  private boolean handOver(VmftProcess replica) throws IOException {
+    if (!replica.is(it -> it.state().isLive()) || count(it -> it.state().isLive()) != 1) {
+      return false;
+    }
+    replica.handOver(HAND_OVER);
+    return true;
   }
 
   void awaitEnd(VmftProcess process) throws InterruptedException {
