@@ -276,8 +276,11 @@ final class Foreground {
       }
       return;
     }
+    boolean hasSurvivor = now.replicas().anyMatch(it -> pair.contains(it.process()));
     pair = List.of();
-    if (now.holder().filter(it -> it.status().protectionOff()).isPresent()) {
+    if (!hasSurvivor && now.machine().wasBooted()) {
+      print("NOT PROTECTED: its replicas have ended, and its memory with them. It boots again.");
+    } else if (now.holder().filter(it -> it.status().protectionOff()).isPresent()) {
       print(
           "NOT PROTECTED: protection is turned off. To turn it on: ./vmft reprotect "
               + machine.name());

@@ -141,6 +141,21 @@ class OneComputerTest {
   }
 
   @Test
+  @Tag("end-to-end")
+  void terminalTellsARebootFromTheLossOfOneReplica() throws Exception {
+    Computer.Command up = computer.start("up echo --memory 16 --volume /data:8M");
+    up.awaitOutput("echo: type").awaitMessage("kill -9");
+
+    kill(List.of(computer.awaitProtected("echo", "BACKUP")));
+    up.awaitMessage("a replica is gone. The machine continues");
+
+    ProcessHandle backup = computer.awaitProtected("echo", "BACKUP");
+    up.awaitMessage("its backup is process " + backup.pid());
+    kill(List.of(computer.awaitProtected("echo", "PRIMARY"), backup));
+    up.awaitMessage("its memory with them. It boots again");
+  }
+
+  @Test
   void portInUseIsRefusedBeforeAnythingStarts() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       computer
