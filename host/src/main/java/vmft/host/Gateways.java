@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import vmft.channel.HostAndPort;
 import vmft.host.records.Description;
@@ -18,6 +20,7 @@ import vmft.net.netty.SwitchServer;
 import vmft.run.Ports;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
+import vmft.watch.WatchPages.Published;
 
 /** Publishes the ports of all machines on this host. Not thread-safe. */
 final class Gateways implements AutoCloseable {
@@ -30,6 +33,9 @@ final class Gateways implements AutoCloseable {
   private final Consumer<String> notes;
   private final Map<String, Open> open = new HashMap<>();
   private final Map<String, Failed> failed = new HashMap<>();
+
+  /** The published machines, as of the last read of the arbiter. */
+  private volatile List<Supplier<Published>> published = List.of();
 
   private record Open(List<Publication> ports, SwitchServer server, GatewayUplink uplink) {}
 
@@ -68,6 +74,21 @@ final class Gateways implements AutoCloseable {
       }
     }
     open.forEach((machine, it) -> it.uplink.setMachineStopped(isStopped(fleet.machine(machine))));
+    published = wanted.keySet().stream().map(it -> watch(fleet.machine(it))).toList();
+  }
+
+  private Supplier<Published> watch(MachineRecord machine) {
+    boolean stopped = isStopped(machine);
+    Open gateway = open.get(machine.name());
+    Optional<String> failure = Optional.ofNullable(failed.get(machine.name())).map(Failed::reason);
+    return () ->
+        new Published(
+            machine.name(), stopped, gateway == null ? failure : gateway.uplink.obstacle());
+  }
+
+  /** Whether clients reach each machine through this host now. Thread-safe; needs no arbiter. */
+  List<Published> published() {
+    return published.stream().map(Supplier::get).toList();
   }
 
   private static boolean isStopped(MachineRecord machine) {

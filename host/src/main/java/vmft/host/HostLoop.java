@@ -2,6 +2,7 @@ package vmft.host;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -34,6 +35,7 @@ import vmft.net.tap.HostNetwork;
 import vmft.run.Ports;
 import vmft.tas.raft.HostArbiter;
 import vmft.tls.Hosts;
+import vmft.watch.WatchPages.Published;
 
 /** Runs the {@link HostController} of {@code vmft host}, and the gateways that it feeds. */
 final class HostLoop implements HostController.Host, AutoCloseable {
@@ -181,6 +183,11 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     isHost = identity.acts(false);
     arbiter.admit(identity.joinsArbiter());
     onNewFacts();
+  }
+
+  /** See {@link Gateways#published}. */
+  List<Published> published() {
+    return gateways.map(Gateways::published).orElse(List.of());
   }
 
   /** Reports this host's facts without waiting for the next turn. */

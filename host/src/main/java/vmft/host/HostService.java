@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.control.SingleSwitches;
@@ -35,6 +37,7 @@ import vmft.tls.Hosts;
 import vmft.tls.InvitationServer;
 import vmft.tls.Invitations;
 import vmft.tls.TlsSettings;
+import vmft.watch.WatchPages.Published;
 
 /**
  * The service of every host: its part of the arbiter, its replicas, published ports, disks and
@@ -115,7 +118,7 @@ public record HostService(
   }
 
   private void watchThisComputer(TlsSettings settings, EventSink sink) throws Exception {
-    try (AutoCloseable watch = alarms.start(settings, Optional.empty(), sink)) {
+    try (AutoCloseable watch = alarms.start(settings, Optional.empty(), List::of, sink)) {
       sink.ready(
           "Watching the machines on this computer. It takes no part in a group of hosts, because there is no list of hosts%s."
               .formatted(settings.inFolders()),
@@ -125,13 +128,17 @@ public record HostService(
   }
 
   private void serve(Hosts hosts, TlsSettings settings, EventSink sink) throws Exception {
+    // The pages start before the gateways, so that a wrong --http starts no replica.
+    AtomicReference<Supplier<List<Published>>> published = new AtomicReference<>(List::of);
     try (Registry registry = new Registry(hosts, settings);
         Examiner examiner = new Examiner(settings, witness, Capacity::freeMiB);
         HostArbiter arbiter = startArbiter(registry, sink);
-        AutoCloseable watch = alarms.start(settings, Optional.of(registry), sink);
+        AutoCloseable watch =
+            alarms.start(settings, Optional.of(registry), () -> published.get().get(), sink);
         AutoCloseable invitations = serveInvitations(hosts, settings, sink);
         HostLoop loop = new HostLoop(registry, this, arbiter, sink::note);
         AutoCloseable server = disks.isEmpty() ? () -> {} : serveDisks(hosts, settings, sink)) {
+      published.set(loop::published);
       if (hosts.localFolder().isEmpty()) {
         arbiter.examineWith(examiner::answer);
       }

@@ -12,6 +12,9 @@ import vmft.picture.Picture;
 public final class WatchPages {
   private static final String OK = "200 OK";
 
+  private static final String UNAVAILABLE = "503 Service Unavailable";
+  private static final String READY = "/ready";
+
   private static final String PAGE = Picture.live();
 
   /**
@@ -26,7 +29,50 @@ public final class WatchPages {
     }
   }
 
+  /**
+   * A machine whose ports this host should publish.
+   *
+   * @param obstacle why clients do not reach it through this host; empty if they do
+   */
+  public record Published(String machine, boolean stopped, Optional<String> obstacle) {
+    private boolean isServed() {
+      return !stopped && obstacle.isEmpty();
+    }
+
+    private String line() {
+      return isServed()
+          ? "This host serves %s.\n".formatted(machine)
+          : "This host does not serve %s: %s.\n"
+              .formatted(machine, stopped ? "it is stopped" : obstacle.orElseThrow());
+    }
+  }
+
   private WatchPages() {}
+
+  /**
+   * Creates {@code /ready/NAME} for one machine, or {@code /ready} for all that are not stopped.
+   * They tell a load balancer whether to send clients to this host, so protection does not matter.
+   *
+   * @return empty for any other path
+   */
+  public static Optional<Page> readiness(String path, List<Published> published) {
+    boolean all = path.equals(READY);
+    if (!all && !path.startsWith(READY + "/")) {
+      return Optional.empty();
+    }
+    List<Published> meant =
+        published.stream()
+            .filter(it -> all ? !it.stopped() : path.equals(READY + "/" + it.machine()))
+            .toList();
+    if (meant.isEmpty()) {
+      String what = all ? "a running machine" : "a machine with that name";
+      return Optional.of(Page.text(UNAVAILABLE, "This host publishes no port of " + what + ".\n"));
+    }
+    return Optional.of(
+        Page.text(
+            meant.stream().allMatch(Published::isServed) ? OK : UNAVAILABLE,
+            meant.stream().map(Published::line).collect(Collectors.joining())));
+  }
 
   /**
    * Creates the page at a path.
@@ -52,7 +98,8 @@ public final class WatchPages {
           new Page(OK, "text/plain; version=0.0.4", Metrics.of(machines, votes, certificateEnd));
       default ->
           Page.text(
-              "404 Not Found", "There are / for people, /health, and /metrics for Prometheus.\n");
+              "404 Not Found",
+              "There are / for people, /health, /ready for load balancers, and /metrics for Prometheus.\n");
     };
   }
 
@@ -64,7 +111,7 @@ public final class WatchPages {
     boolean blind = votes.filter(it -> !it.answers()).isPresent();
     boolean servicesRun = machines.stream().allMatch(it -> it.servicesDown().isEmpty());
     String text = blind && machines.isEmpty() ? Votes.UNKNOWN + "\n" : sentences(machines);
-    return Page.text(isWell(machines, votes) && servicesRun ? OK : "503 Service Unavailable", text);
+    return Page.text(isWell(machines, votes) && servicesRun ? OK : UNAVAILABLE, text);
   }
 
   private static boolean isWell(List<MachineHistory> machines, Optional<Votes> votes) {

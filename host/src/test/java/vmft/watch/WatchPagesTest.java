@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.mail.ServicesReport;
 import vmft.protocol.ReplicaState;
+import vmft.watch.WatchPages.Published;
 
 class WatchPagesTest {
   private final MachineHistory machine = new MachineHistory("kv-\"<b>");
@@ -113,6 +114,29 @@ class WatchPagesTest {
   void metricsSayWhenTheCertificateEnds() {
     assertThat(metrics().lines())
         .contains("vmft_certificate_expiry_timestamp_seconds 2.000000001E9");
+  }
+
+  @Test
+  void readinessSaysWhetherClientsReachEachMachineThroughThisHost() {
+    Published web = new Published("web", false, Optional.empty());
+    Published db = new Published("db", false, Optional.of("it does not answer"));
+    Published old = new Published("old", true, Optional.empty());
+
+    assertThat(ready("/ready", web, old)).isEqualTo("200 OK: This host serves web.\n");
+    assertThat(ready("/ready", web, db))
+        .startsWith("503 ")
+        .endsWith("This host does not serve db: it does not answer.\n");
+    assertThat(ready("/ready/web", web, db)).startsWith("200 ");
+    assertThat(ready("/ready/db", web, db)).startsWith("503 ");
+    assertThat(ready("/ready/old", old)).startsWith("503 ").contains("it is stopped");
+    assertThat(ready("/ready/we", web)).startsWith("503 ");
+    assertThat(ready("/ready")).as("a witness").startsWith("503 ");
+    assertThat(WatchPages.readiness("/readyz", List.of(web))).isEmpty();
+  }
+
+  private static String ready(String path, Published... published) {
+    WatchPages.Page page = WatchPages.readiness(path, List.of(published)).orElseThrow();
+    return page.status() + ": " + page.text();
   }
 
   private static String metrics(MachineHistory... machines) {

@@ -40,12 +40,16 @@ final class Gateway implements AutoCloseable {
   private final DnsForwarder dns;
   private final Consumer<String> notes;
   private final FrameDrops drops;
+  private final GatewayUplink.Site site;
+  private final List<Publication> tcpPorts;
   private long nextWarningMillis = Long.MIN_VALUE;
+  private boolean refuses;
 
   // Shared with other threads.
   private final Queue<byte[]> frames = new ConcurrentLinkedQueue<>();
   private final AtomicInteger queuedBytes = new AtomicInteger();
   private final AtomicBoolean mayHaveMissedFrames = new AtomicBoolean();
+  private volatile boolean reachesGuest;
 
   /**
    * @throws IOException with one line for the user
@@ -58,6 +62,9 @@ final class Gateway implements AutoCloseable {
       Consumer<String> notes)
       throws IOException {
     this.notes = notes;
+    this.site = site;
+    tcpPorts =
+        publications.stream().filter(it -> it.protocol() == Publication.Protocol.TCP).toList();
     drops = FrameDrops.fromGuest(note -> notes.accept("The gateway has " + note.text() + "."));
     try {
       namespace = new Namespace(poller);
@@ -192,6 +199,31 @@ final class Gateway implements AutoCloseable {
     if (namespace.isLost()) {
       throw new IOException("its child process has ended");
     }
+    followGuest();
+  }
+
+  /**
+   * Closes the TCP ports while the guest is lost, so that clients and load balancers turn to
+   * another host. A single switch has no other host, and a stopped machine is silent on all of
+   * them.
+   */
+  private void followGuest() throws IOException {
+    if (tcp.isMachineStopped()) {
+      guest.forgetSilence();
+    }
+    boolean lost = site == GatewayUplink.Site.EVERY_HOST && guest.isLost();
+    if (lost && !refuses) {
+      tcp.unpublish();
+    } else if (!lost && refuses) {
+      publish(tcpPorts);
+    }
+    refuses = lost;
+    reachesGuest = guest.isFound() && !lost;
+  }
+
+  /** Whether new clients get to the guest, at worst after the pause of a takeover. Thread-safe. */
+  boolean reachesGuest() {
+    return reachesGuest;
   }
 
   /** Returns whether the frame was for the gateway. */

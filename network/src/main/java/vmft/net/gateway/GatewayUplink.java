@@ -127,6 +127,12 @@ public final class GatewayUplink implements AutoCloseable {
     return Optional.ofNullable(fault);
   }
 
+  /** Why new clients do not get to the guest through this gateway, in one line. */
+  public Optional<String> obstacle() {
+    return fault()
+        .or(() -> gateway.reachesGuest() ? Optional.empty() : Optional.of("it does not answer"));
+  }
+
   /** Resets all connections, and frees the ports. */
   @Override
   public void close() {

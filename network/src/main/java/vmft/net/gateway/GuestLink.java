@@ -22,6 +22,15 @@ final class GuestLink {
   /** A guest that runs has answered a new gateway by then. */
   private static final long FIRST_ANSWER_MILLIS = 3_000;
 
+  /** Interval between two looks at a guest that is heard. */
+  private static final long CHECK_MILLIS = 1_000;
+
+  /** Silence until the guest is asked. A live replica announces it every second. */
+  private static final long SUSPICION_MILLIS = 3_000;
+
+  /** Silence until the guest counts as lost. Twice the longest silence limit of the replicas. */
+  private static final long LOSS_MILLIS = 20_000;
+
   private static final byte DESTINATION_UNREACHABLE = 3;
   private static final byte HOST_UNREACHABLE = 1;
   private static final byte PORT_UNREACHABLE = 3;
@@ -35,18 +44,34 @@ final class GuestLink {
   private final Fragments fragments = new Fragments(ThreadLocalRandom.current().nextInt());
   private final long startMillis = Poller.nowMillis();
 
+  /** Sum of the intervals between checks, so that a freeze of this host does not count. */
+  private long silentMillis;
+
   GuestLink(Poller poller, GatewayPort port, Consumer<byte[]> toSwitch) {
     this.poller = poller;
     this.port = port;
     this.toSwitch = toSwitch;
-    poller.after(0, this::findGuest);
+    poller.after(0, this::watchGuest);
   }
 
-  private void findGuest() {
-    if (!isFound()) {
+  private void watchGuest() {
+    boolean asks = !isFound() || silentMillis > SUSPICION_MILLIS;
+    if (asks) {
       toSwitch.accept(GatewayPort.question());
-      poller.after(QUESTION_MILLIS, this::findGuest);
     }
+    long interval = asks ? QUESTION_MILLIS : CHECK_MILLIS;
+    silentMillis += interval;
+    poller.after(interval, this::watchGuest);
+  }
+
+  /** Whether the guest has been silent for longer than a takeover takes. */
+  boolean isLost() {
+    return silentMillis > LOSS_MILLIS;
+  }
+
+  /** Excuses the silence so far. */
+  void forgetSilence() {
+    silentMillis = 0;
   }
 
   boolean isFound() {
@@ -60,7 +85,11 @@ final class GuestLink {
 
   /** Whether the guest has sent this frame to the gateway. */
   boolean admits(byte[] frame) {
-    return port.admits(frame);
+    boolean admitted = port.admits(frame);
+    if (admitted) {
+      forgetSilence();
+    }
+    return admitted;
   }
 
   /** Answers ARP and joins fragments. Returns the packet that an admitted frame completes. */

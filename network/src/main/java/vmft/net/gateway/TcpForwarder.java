@@ -2,6 +2,7 @@ package vmft.net.gateway;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -51,6 +52,8 @@ final class TcpForwarder {
   /** By the server's address, as the guest sees it. */
   private final Map<InetSocketAddress, StandIn> standIns = new HashMap<>();
 
+  private final List<NativeSocket> listeners = new ArrayList<>();
+
   private volatile boolean machineStopped;
 
   TcpForwarder(
@@ -71,7 +74,15 @@ final class TcpForwarder {
   /** Forwards the connections to an unbound socket, which this binds. */
   void publish(NativeSocket socket, InetSocketAddress address, int guestPort) throws IOException {
     Relay.prepare(socket).set(Option.SO_REUSEADDR, 1).bind(address).listen();
+    listeners.add(socket);
     acceptAt(socket, client -> new Incoming(client, guestPort).start());
+  }
+
+  /** Closes the published ports, and resets the handshakes. Open connections keep waiting. */
+  void unpublish() {
+    listeners.forEach(NativeSocket::close);
+    listeners.clear();
+    List.copyOf(connections.values()).stream().filter(it -> !it.relayed).forEach(Connection::close);
   }
 
   private void acceptAt(NativeSocket listener, Consumer<NativeSocket.Accepted> handler) {
@@ -131,6 +142,10 @@ final class TcpForwarder {
   /** Thread-safe. */
   void setMachineStopped(boolean stopped) {
     machineStopped = stopped;
+  }
+
+  boolean isMachineStopped() {
+    return machineStopped;
   }
 
   /** The guest may have missed any frame. */

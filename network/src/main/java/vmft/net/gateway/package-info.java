@@ -20,6 +20,8 @@
  *       connect.
  *   <li>A host that has not heard the guest yet resets new connections at once, from 3 s after it
  *       has opened the port. Connections to a stopped machine are reset after 2 s.
+ *   <li>If every host publishes the ports, a host that has not heard the guest for 20 s closes its
+ *       TCP ports, and resets the connections that still wait for their handshake.
  *   <li>A replica notices a silent gateway about 2 s after it has sent a frame there, and after up
  *       to 8 s if it sends none.
  *   <li>The guest's own UDP sockets get answers from their last 1,024 peers.

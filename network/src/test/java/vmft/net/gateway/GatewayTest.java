@@ -20,6 +20,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -114,6 +115,31 @@ class GatewayTest {
 
     network.loses = frame -> false;
     assertWorks(open);
+  }
+
+  @Test
+  void hostThatDoesNotReachTheMachineRefusesNewClientsUntilItDoesAgain() throws Exception {
+    Ends open = connect(false);
+    GatewayUplink b = network.uplinks.get(1);
+    network.loses = frame -> true;
+    long cutAt = System.nanoTime();
+
+    Socket waiting = network.onHosts(() -> new Socket("127.0.0.1", PORT_B));
+    assertThatThrownBy(waiting.getInputStream()::read).hasMessage("Connection reset");
+    assertThat(Duration.ofNanos(System.nanoTime() - cutAt))
+        .as("longer than a takeover")
+        .isGreaterThan(Duration.ofSeconds(14));
+    assertThatThrownBy(() -> connect(false)).isInstanceOf(ConnectException.class);
+    while (b.obstacle().isEmpty()) {
+      Thread.sleep(5);
+    }
+
+    network.loses = frame -> false;
+    while (b.obstacle().isPresent()) {
+      Thread.sleep(5);
+    }
+    assertWorks(open);
+    assertWorks(connect(false));
   }
 
   @Test
