@@ -18,7 +18,9 @@ import java.util.stream.Stream;
 import vmft.core.DurableFile;
 import vmft.core.FileDigest;
 import vmft.core.Sha256;
+import vmft.core.UncachedFile;
 import vmft.core.UserFolders;
+import vmft.store.linux.FileCache;
 
 /**
  * Guest files from other hosts, named by their SHA-256. Several processes can use it at a time.
@@ -51,8 +53,11 @@ public record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
    */
   public Path get(GuestFile wanted, DurableFile.Content source) throws IOException {
     Path cached = folder.resolve(wanted.sha256());
-    if (wanted.equalsContentOf(cached)) {
-      if (maxBytes != Long.MAX_VALUE) { // else nothing is pruned by age
+    boolean permanent = maxBytes == Long.MAX_VALUE;
+    // A machine's own files must survive a power cut, so a copy in the page cache is not enough.
+    if ((!permanent || UncachedFile.matchesCache(cached, FileCache.of(cached)))
+        && wanted.equalsContentOf(cached)) {
+      if (!permanent) { // else nothing is pruned by age
         Files.setLastModifiedTime(cached, FileTime.fromMillis(System.currentTimeMillis()));
       }
       return cached;

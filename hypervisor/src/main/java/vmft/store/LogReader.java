@@ -13,17 +13,62 @@ import vmft.store.RecordCodec.Found;
 /**
  * Reads the log files of a store as they were when it was opened. It tells a torn end from damage:
  * a record is damaged if a later one or a {@link SyncMark} says that it had been synced.
+ *
+ * <p>It reads past the page cache, so what a failed sync has lost is a torn end, too.
  */
 public final class LogReader implements AutoCloseable {
   private static final int SCAN_BYTES = 1 << 20;
   private static final byte[] ZEROS = new byte[16 << 10];
 
+  /** Size of a read from the disk, unless a record is larger. */
+  private static final int WINDOW_BYTES = 512 << 10;
+
   private final List<LogName> names;
   private final List<SyncMark> marks;
-  private final List<StoreFiles.Input> files = new ArrayList<>();
+  private final List<Buffered> files = new ArrayList<>();
 
   /** By file: no record began here or later when it was opened, but one may be written since. */
   private final List<Long> used = new ArrayList<>();
+
+  /** The part of a file that was read last. One for all files, because a log has thousands. */
+  private volatile Window window = new Window(null, 0, new byte[0]);
+
+  @SuppressWarnings("ArrayRecordComponent") // never changed or compared
+  private record Window(Buffered file, long offset, byte[] content) {
+    boolean has(Buffered wanted, long from, int length) {
+      return file == wanted && from >= offset && from + length <= offset + content.length;
+    }
+  }
+
+  /** Reads a file through the {@link #window}. */
+  private final class Buffered implements StoreFiles.Input {
+    private final StoreFiles.Input file;
+
+    Buffered(StoreFiles.Input file) {
+      this.file = file;
+    }
+
+    @Override
+    public long bytes() {
+      return file.bytes();
+    }
+
+    @Override
+    public void read(long offset, byte[] into, int at, int length) {
+      Window last = window;
+      if (!last.has(this, offset, length)) {
+        int size = (int) Math.max(length, Math.min(WINDOW_BYTES, bytes() - offset));
+        last = new Window(this, offset, file.read(offset, size));
+        window = last;
+      }
+      System.arraycopy(last.content, (int) (offset - last.offset), into, at, length);
+    }
+
+    @Override
+    public void close() {
+      file.close();
+    }
+  }
 
   /**
    * A place between two records.
@@ -44,8 +89,8 @@ public final class LogReader implements AutoCloseable {
       throw new StoreException("a file of its log is missing");
     }
     try {
-      names.forEach(name -> files.add(folder.open(name.toString())));
-      files.forEach(file -> used.add(endOfData(file)));
+      names.forEach(name -> files.add(new Buffered(folder.openUncached(name.toString()))));
+      files.forEach(it -> used.add(endOfData(it.file)));
     } catch (StoreException e) {
       close();
       throw e;

@@ -45,10 +45,16 @@ public interface StoreFiles {
 
   Input open(String name);
 
+  /**
+   * Opens a file as the disk has it, for a reader with a large buffer. After a failed sync, the
+   * page cache has more, and the sync of another process succeeds without writing that.
+   */
+  Input openUncached(String name);
+
   /** Replaces a file of that name. */
   Output create(String name);
 
-  /** Makes the content of a file durable that another process has written. */
+  /** Makes the content of a file durable that {@link #openUncached} shows. */
   void sync(String name);
 
   /**

@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import vmft.core.DurableFile;
+import vmft.core.UncachedFile;
 import vmft.store.linux.FileCache;
 import vmft.trace.TraceException;
 
@@ -73,30 +75,43 @@ public record StoreFolder(Path path) implements StoreFiles {
 
   @Override
   public Input open(String name) {
-    String what = "read " + name;
-    FileChannel file = get(what, () -> FileChannel.open(path.resolve(name)));
-    long bytes = get(what, file::size);
-    return new Input() {
-      @Override
-      public long bytes() {
-        return bytes;
-      }
+    FileChannel file = get("read " + name, () -> FileChannel.open(path.resolve(name)));
+    return new OpenFile(
+        name,
+        get("read " + name, file::size),
+        (offset, into) -> {
+          while (into.hasRemaining() && file.read(into, offset + into.position()) >= 0) {}
+        },
+        file);
+  }
 
-      @Override
-      public void read(long offset, byte[] into, int at, int length) {
-        ByteBuffer rest = ByteBuffer.wrap(into, at, length).slice();
-        while (rest.hasRemaining()) {
-          if (get(what, () -> file.read(rest, offset + rest.position())) < 0) {
-            throw StoreException.damaged(name, "it is cut off");
-          }
-        }
-      }
+  @Override
+  public Input openUncached(String name) {
+    Path named = path.resolve(name);
+    UncachedFile file = get("read " + name, () -> UncachedFile.open(named, FileCache.of(named)));
+    return new OpenFile(name, get("read " + name, file::bytes), file::read, file);
+  }
 
-      @Override
-      public void close() {
-        run(what, file::close);
+  @FunctionalInterface
+  private interface Source {
+    /** Fills a buffer from its start, as far as the file reaches. */
+    void read(long offset, ByteBuffer into) throws IOException;
+  }
+
+  private record OpenFile(String name, long bytes, Source source, Closeable file) implements Input {
+    @Override
+    public void read(long offset, byte[] into, int at, int length) {
+      ByteBuffer rest = ByteBuffer.wrap(into, at, length).slice();
+      run("read " + name, () -> source.read(offset, rest));
+      if (rest.hasRemaining()) {
+        throw StoreException.damaged(name, "it is cut off");
       }
-    };
+    }
+
+    @Override
+    public void close() {
+      run("read " + name, file::close);
+    }
   }
 
   @Override
@@ -146,7 +161,7 @@ public record StoreFolder(Path path) implements StoreFiles {
 
   @Override
   public void passed(String name, long bytes) {
-    FileCache.forget(path.resolve(name), bytes);
+    FileCache.forget(path.resolve(name), 0, bytes);
   }
 
   @Override

@@ -15,6 +15,8 @@ final class Blocks {
   /** The indexes of the blocks whose data is wrong. */
   final BitSet damaged = new BitSet();
 
+  Reading reading = Reading.CACHED;
+
   /** What the table has said of them. */
   Checksums expected;
 

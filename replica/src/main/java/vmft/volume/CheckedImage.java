@@ -19,7 +19,8 @@ import vmft.nbd.store.BlockStore;
  * fetched from the {@link OtherCopies} and written again; if none has it, the request fails.
  *
  * <p>Thread-safe. One lock keeps blocks and checksums together. No thread holds it for more than
- * one region, while it waits for another host, or while it flushes the image.
+ * one region, while it waits for another host, or while it flushes the image. Searches for holes
+ * also run without it, because ZFS answers them only after a sync of its pool.
  */
 public final class CheckedImage implements BlockStore {
   /** Learns what happens to the image. Calls may hold its lock, so they must be short. */
@@ -86,7 +87,13 @@ public final class CheckedImage implements BlockStore {
   public static CheckedImage open(Parts parts, Revision last, LongSupplier random)
       throws IOException {
     CheckedImage opened = new CheckedImage(parts);
+    if (!opened.readOnly()) {
+      parts.table.dropCache();
+    }
     opened.hadTable = opened.table.load(last);
+    if (!opened.readOnly() && (!opened.hadTable || opened.hasUnhashedRegions())) {
+      parts.image.dropCache();
+    }
     if (!opened.hadTable) {
       opened.table.restart(
           random.getAsLong(), Revision.first(random.getAsLong()), !last.equals(Revision.FRESH));
@@ -161,7 +168,8 @@ public final class CheckedImage implements BlockStore {
   /** A hole where the table expects data is damage, so it counts as data. */
   @Override
   public List<Extent> extents(long offset, long length) throws IOException {
-    return locked(() -> Holes.confirmed(image, table, offset, length));
+    Extent found = parts.image.extents(offset, length).get(0);
+    return locked(() -> Holes.confirmed(layout, table, offset, found));
   }
 
   // ---- reading ---------------------------------------------------------------------------------
@@ -291,11 +299,16 @@ public final class CheckedImage implements BlockStore {
 
   /** Reads blocks, and returns whether all are intact. */
   private boolean verify(Blocks blocks) throws IOException {
-    int region = layout.regionOf(blocks.first);
-    blocks.expected = table.page(region).copy(layout.indexOf(blocks.first), blocks.count);
     blocks.damaged.clear();
     blocks.failure = null;
     image.read(blocks);
+    return compare(blocks);
+  }
+
+  /** Returns whether blocks that have been read have their present checksums. */
+  private boolean compare(Blocks blocks) throws IOException {
+    int region = layout.regionOf(blocks.first);
+    blocks.expected = table.page(region).copy(layout.indexOf(blocks.first), blocks.count);
     for (int index = 0; index < blocks.count; index++) {
       if (!table.hash().of(blocks.data, index).matches(blocks.expected.get(index))) {
         blocks.damaged.set(index);
@@ -354,27 +367,51 @@ public final class CheckedImage implements BlockStore {
     damage.remove(layout.regionOf(block), new BitSet());
   }
 
+  /** How many regions from this one on should have only zeros. It reads nothing. */
+  public int blankRegions(int first, int most) throws IOException {
+    return locked(
+        () -> {
+          int count = 0;
+          while (count < Math.min(most, layout.regions() - first)
+              && table.summary(first + count).matches(BlockChecksum.ZEROS)) {
+            count++;
+          }
+          return count;
+        });
+  }
+
+  /** How many of these regions, from the first one on, lie in a hole. That may take seconds. */
+  public int holes(int first, int count) throws IOException {
+    return image.holes(first, count);
+  }
+
   /** Whether a region is a hole, as it should be. */
-  public boolean isEmpty(int region) throws IOException {
-    return locked(() -> table.summary(region).matches(BlockChecksum.ZEROS) && image.isHole(region));
+  private boolean isEmpty(int region) throws IOException {
+    return blankRegions(region, 1) == 1 && image.isHole(region);
   }
 
   /**
-   * Verifies a region and its page as the storage has them, and repairs what it can.
+   * Verifies a region and its page as the disk has them, and repairs what it can.
    *
    * @return how many of its blocks stay damaged
    */
   public int scrub(int region) throws IOException {
-    ByteRange range = layout.rangeOf(region);
-    parts.image.dropCache(range.offset(), range.length());
-    parts.table.dropCache(layout.pageAt(region), layout.blockBytes());
-    locked(
-        () -> {
-          table.forget(region);
-          return null;
-        });
     Blocks blocks = new Blocks(layout, layout.firstBlock(region), layout.blocksIn(region));
-    readRepairing(blocks);
+    blocks.reading = Reading.UNCACHED;
+    // The guest does not wait for this read. If it writes meanwhile, the region is read again.
+    image.read(blocks);
+    boolean intact =
+        locked(
+            () -> {
+              table.scrubPage(region);
+              return compare(blocks);
+            });
+    if (!intact) {
+      readRepairing(blocks);
+      if (!readOnly()) {
+        parts.image.flush(); // a repair counts only on the disk
+      }
+    }
     return blocks.damaged.cardinality();
   }
 

@@ -18,7 +18,7 @@ import vmft.nbd.store.FileStore;
  * zones, durably and before their first change. Only there do blocks, pages and summaries change. A
  * zone that nothing has changed for a while is made durable, and then leaves the list. After a
  * power cut, the regions of the hot zones are <i>unhashed</i>, and get their checksums from the
- * image.
+ * image as the disk has it. A failed flush leaves its zones hot, so the same holds after that.
  *
  * <p>The table checks itself: each page has its summary, and the summaries have a root in the
  * header.
@@ -105,7 +105,8 @@ final class ChecksumTable {
   private boolean rebuildSummaries(long root) throws IOException {
     BitSet wrong = new BitSet();
     for (int region = 0; region < layout.regions(); region++) {
-      BlockChecksum summary = readPage(region).map(hash::summaryOf).orElse(summaries.get(region));
+      BlockChecksum summary =
+          readPage(region, Reading.CACHED).map(hash::summaryOf).orElse(summaries.get(region));
       wrong.set(region, !summary.equals(summaries.get(region)));
       summaries.set(region, summary);
     }
@@ -192,10 +193,14 @@ final class ChecksumTable {
 
   /** The caller changes it only after {@link #beforeChange}, and before the next call. */
   Checksums page(int region) throws IOException {
+    return page(region, Reading.CACHED);
+  }
+
+  private Checksums page(int region, Reading reading) throws IOException {
     Checksums page = pages.get(region);
     if (page == null) {
       makeRoom();
-      page = unhashed.get(region) ? hashRegion(region) : loadPage(region);
+      page = unhashed.get(region) ? hashRegion(region) : loadPage(region, reading);
       pages.put(region, page);
     }
     return page;
@@ -205,6 +210,8 @@ final class ChecksumTable {
     Checksums page = new Checksums(layout.perPage());
     if (!image.isHole(region)) {
       Blocks blocks = new Blocks(layout, layout.firstBlock(region), layout.blocksIn(region));
+      // A reader only passes the blocks on. Its checksums vouch for nothing on this disk.
+      blocks.reading = isReadOnly() ? Reading.CACHED : Reading.UNCACHED;
       image.read(blocks);
       if (blocks.damaged.cardinality() == blocks.count) {
         throw blocks.failure; // the whole disk fails, and may work again
@@ -221,10 +228,10 @@ final class ChecksumTable {
     return page;
   }
 
-  private Checksums loadPage(int region) {
+  private Checksums loadPage(int region, Reading reading) {
     Checksums page = new Checksums(layout.perPage());
     if (!summaries.get(region).equals(BlockChecksum.ZEROS)) {
-      page = readPage(region).orElse(page);
+      page = readPage(region, reading).orElse(page);
     } else if (unprovenHoles.get(region)) {
       for (int index = 0; index < layout.blocksIn(region); index++) {
         page.set(index, BlockChecksum.ZEROS.unproven(true));
@@ -233,10 +240,10 @@ final class ChecksumTable {
     return fits(region, page) ? page : rebuildPage(region, page);
   }
 
-  private Optional<Checksums> readPage(int region) {
+  private Optional<Checksums> readPage(int region, Reading reading) {
     Checksums page = new Checksums(layout.perPage());
     try {
-      file.read(layout.pageAt(region), ByteBuffer.wrap(page.toBytes()));
+      reading.read(file, layout.pageAt(region), ByteBuffer.wrap(page.toBytes()));
       return Optional.of(page);
     } catch (IOException e) {
       return Optional.empty();
@@ -303,16 +310,16 @@ final class ChecksumTable {
     }
   }
 
-  /** Makes the next read of a region's page come from the file, unless the page has changed. */
-  void forget(int region) {
+  /** Reads a region's page from the disk, and repairs it, unless the page has changed. */
+  void scrubPage(int region) throws IOException {
     if (!unsaved.get(region)) {
       pages.remove(region);
+      var unused = page(region, Reading.UNCACHED);
     }
   }
 
   /** Writes the headers again if they are damaged, and returns whether they were. */
   boolean scrubHeaders() throws IOException {
-    file.dropCache(0, Layout.HEADERS_END);
     boolean damaged = written != null && !written.isIn(file);
     if (damaged) {
       written.write(file);
@@ -322,7 +329,6 @@ final class ChecksumTable {
 
   /** The same for the summaries of a group. */
   boolean scrubSummaries(int group) throws IOException {
-    file.dropCache(layout.summariesAt(group), layout.blockBytes());
     return summaries.repair(group, file, this::isHot);
   }
 

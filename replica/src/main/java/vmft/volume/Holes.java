@@ -8,14 +8,12 @@ import vmft.nbd.store.BlockStore.Extent;
 final class Holes {
   private Holes() {}
 
-  /** The first extent of a range. It is a hole only as far as the table expects zeros. */
-  static List<Extent> confirmed(ImageFile image, ChecksumTable table, long offset, long length)
+  /** An extent of the image. It stays a hole only as far as the table expects zeros. */
+  static List<Extent> confirmed(Layout layout, ChecksumTable table, long offset, Extent found)
       throws IOException {
-    Extent found = image.file().extents(offset, length).get(0);
     if (!found.hole()) {
       return List.of(found);
     }
-    Layout layout = image.layout();
     long end = offset + found.length();
     long block = offset / layout.blockBytes();
     while (block * layout.blockBytes() < end) {

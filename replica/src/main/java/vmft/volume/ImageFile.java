@@ -13,8 +13,12 @@ record ImageFile(BlockStore file, Layout layout) {
    * @param blocks whole ones from position 0 on; the position stays
    */
   void read(long first, ByteBuffer blocks) throws IOException {
+    read(first, blocks, Reading.CACHED);
+  }
+
+  private void read(long first, ByteBuffer blocks, Reading reading) throws IOException {
     int length = lengthInFile(first, blocks);
-    file.read(first * layout.blockBytes(), blocks.slice(0, length));
+    reading.read(file, first * layout.blockBytes(), blocks.slice(0, length));
     if (length < blocks.limit()) {
       blocks.put(length, new byte[blocks.limit() - length]);
     }
@@ -23,11 +27,11 @@ record ImageFile(BlockStore file, Layout layout) {
   /** Marks the blocks that cannot be read as damaged: one bad sector fails a whole request. */
   void read(Blocks blocks) {
     try {
-      read(blocks.first, blocks.data);
+      read(blocks.first, blocks.data, blocks.reading);
     } catch (IOException whole) {
       for (int index = 0; index < blocks.count; index++) {
         try {
-          read(blocks.first + index, blocks.block(index));
+          read(blocks.first + index, blocks.block(index), blocks.reading);
         } catch (IOException e) {
           blocks.damaged.set(index);
           blocks.failure = e;
@@ -51,9 +55,18 @@ record ImageFile(BlockStore file, Layout layout) {
   }
 
   boolean isHole(int region) throws IOException {
-    ByteRange range = layout.rangeOf(region);
-    Extent first = file.extents(range.offset(), range.length()).get(0);
-    return first.hole() && first.length() == range.length();
+    return holes(region, 1) == 1;
+  }
+
+  /** How many of these regions lie in the hole with which the first one begins. */
+  int holes(int first, int count) throws IOException {
+    ByteRange range =
+        new ByteRange(layout.rangeOf(first).offset(), layout.rangeOf(first + count - 1).end());
+    Extent found = file.extents(range.offset(), range.length()).get(0);
+    if (!found.hole()) {
+      return 0;
+    }
+    return found.length() == range.length() ? count : (int) (found.length() / layout.regionBytes());
   }
 
   /** Those that are not wholly in a hole. */

@@ -26,17 +26,17 @@ final class Summaries {
   /** A page that cannot be read counts as zeros, and the {@link #root} then differs. */
   void load(BlockStore table, int groupsInTable) {
     for (int group = 0; group < groupsInTable; group++) {
-      Checksums page = read(table, group);
+      Checksums page = read(table, group, Reading.CACHED);
       if (!FileStore.isZero(ByteBuffer.wrap(page.toBytes()))) {
         groups.put(group, page);
       }
     }
   }
 
-  private Checksums read(BlockStore table, int group) {
+  private Checksums read(BlockStore table, int group, Reading reading) {
     Checksums page = new Checksums(layout.perPage());
     try {
-      table.read(layout.summariesAt(group), ByteBuffer.wrap(page.toBytes()));
+      reading.read(table, layout.summariesAt(group), ByteBuffer.wrap(page.toBytes()));
       return page;
     } catch (IOException e) {
       return new Checksums(layout.perPage());
@@ -44,13 +44,13 @@ final class Summaries {
   }
 
   /**
-   * Writes a group again if the table has other summaries than the memory, and returns whether it
+   * Writes a group again if the disk has other summaries than the memory, and returns whether it
    * had.
    *
    * @param changing regions whose summaries may differ
    */
   boolean repair(int group, BlockStore table, IntPredicate changing) throws IOException {
-    Checksums found = read(table, group);
+    Checksums found = read(table, group, Reading.UNCACHED);
     int first = group * layout.perPage();
     boolean damaged =
         IntStream.range(first, Math.min(layout.regions(), first + layout.perPage()))

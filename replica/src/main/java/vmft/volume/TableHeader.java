@@ -29,17 +29,17 @@ record TableHeader(long revision, long key, long bytes, long root, boolean unpro
 
   /** The later one of the two; empty if both are damaged. */
   static Optional<TableHeader> read(BlockStore table) {
-    Optional<TableHeader> first = read(table, 0);
-    Optional<TableHeader> second = read(table, Layout.HEADER_DISTANCE);
+    Optional<TableHeader> first = read(table, 0, Reading.CACHED);
+    Optional<TableHeader> second = read(table, Layout.HEADER_DISTANCE, Reading.CACHED);
     return second
         .filter(it -> first.isEmpty() || it.revision > first.get().revision)
         .or(() -> first);
   }
 
-  private static Optional<TableHeader> read(BlockStore table, long offset) {
+  private static Optional<TableHeader> read(BlockStore table, long offset, Reading reading) {
     ByteBuffer in = ByteBuffer.allocate(BYTES);
     try {
-      table.read(offset, in);
+      reading.read(table, offset, in);
     } catch (IOException e) {
       return Optional.empty();
     }
@@ -53,10 +53,10 @@ record TableHeader(long revision, long key, long bytes, long root, boolean unpro
         .filter(it -> it.bytes > 0);
   }
 
-  /** Whether both headers of a table are this one. */
+  /** Whether the disk has this header in both places of a table. */
   boolean isIn(BlockStore table) {
-    return read(table, 0).equals(Optional.of(this))
-        && read(table, Layout.HEADER_DISTANCE).equals(Optional.of(this));
+    return read(table, 0, Reading.UNCACHED).equals(Optional.of(this))
+        && read(table, Layout.HEADER_DISTANCE, Reading.UNCACHED).equals(Optional.of(this));
   }
 
   /** Writes both, without a flush. */

@@ -78,7 +78,7 @@ final class TestVolume implements CheckedImage.Observer, ImageCopy.Keeper {
             BlockStore.class.getClassLoader(),
             new Class<?>[] {BlockStore.class},
             (proxy, method, arguments) -> {
-              boolean reads = method.getName().equals("read");
+              boolean reads = method.getName().matches("read|readUncached");
               tableSyncs += !isImage && method.getName().equals("flush") ? 1 : 0;
               if (reads || method.getName().equals("write")) {
                 onTransfer(isImage, reads, (Long) arguments[0], (ByteBuffer) arguments[1]);

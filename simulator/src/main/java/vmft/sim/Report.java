@@ -63,6 +63,8 @@ public record Report(
     TORN,
     /** Stores that were given up, because their disk was full or slow. */
     LAPSES,
+    /** Syncs that failed, and left their data in the page cache. */
+    FAILED_SYNCS,
     /** Stores that a recovery refused. */
     DAMAGE_FOUND,
     /** Arbiters that began anew after the loss of the majority. */

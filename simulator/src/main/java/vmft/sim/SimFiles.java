@@ -1,6 +1,7 @@
 package vmft.sim;
 
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -13,7 +14,8 @@ import vmft.store.StoreFiles;
 
 /**
  * A store's folder on a disk with a write cache. A power cut loses or tears what was not synced,
- * and may undo the creation or deletion of any file whose name was not synced.
+ * and may undo the creation or deletion of any file whose name was not synced. A sync that fails
+ * leaves its data in the page cache, and no later sync writes it.
  */
 public final class SimFiles implements StoreFiles {
   private static final int SECTOR_BYTES = 16;
@@ -30,6 +32,15 @@ public final class SimFiles implements StoreFiles {
 
     /** A record that is synced says that this much was synced before it. */
     private int attested;
+
+    /** The bytes that only the page cache has. The disk has zeros there. */
+    private final BitSet lost = new BitSet();
+
+    byte[] onDisk() {
+      byte[] disk = Arrays.copyOf(content, size);
+      lost.stream().forEach(at -> disk[at] = 0);
+      return disk;
+    }
   }
 
   private final SimRandom random;
@@ -41,6 +52,9 @@ public final class SimFiles implements StoreFiles {
 
   /** Whether the simulation has changed something that was synced. */
   public boolean damaged;
+
+  /** Runs after the next sync of new log, which fails; null if syncs succeed. */
+  public Runnable onFailedSync;
 
   /**
    * @param onAccess precedes each change; it may cut the power
@@ -64,7 +78,15 @@ public final class SimFiles implements StoreFiles {
 
   @Override
   public Input open(String name) {
-    byte[] content = Arrays.copyOf(files.get(name).content, files.get(name).size);
+    return inputOf(Arrays.copyOf(files.get(name).content, files.get(name).size));
+  }
+
+  @Override
+  public Input openUncached(String name) {
+    return bug == StoreBug.LOG_READ_FROM_CACHE ? open(name) : inputOf(files.get(name).onDisk());
+  }
+
+  private static Input inputOf(byte[] content) {
     return new Input() {
       @Override
       public long bytes() {
@@ -113,6 +135,9 @@ public final class SimFiles implements StoreFiles {
 
       @Override
       public void sync() {
+        if (onFailedSync != null && name.endsWith(".log")) {
+          failSync(file);
+        }
         boolean skipped =
             bug
                 == (name.endsWith(".log")
@@ -133,6 +158,14 @@ public final class SimFiles implements StoreFiles {
     if (bug != StoreBug.RECOVERED_LOG_NOT_SYNCED) {
       sync(files.get(name));
     }
+  }
+
+  private void failSync(File file) {
+    Runnable then = onFailedSync;
+    onFailedSync = null;
+    file.lost.set((int) random.between(file.synced, file.length), file.length);
+    then.run();
+    throw new StoreException("input/output error");
   }
 
   private void sync(File file) {
@@ -218,6 +251,8 @@ public final class SimFiles implements StoreFiles {
   }
 
   private boolean tear(File file) {
+    file.content = file.onDisk();
+    file.lost.clear();
     file.size = (int) random.between(file.syncedSize, file.size);
     file.length = (int) random.between(file.synced, Math.min(file.length, file.size));
     file.content = Arrays.copyOf(file.content, file.length);

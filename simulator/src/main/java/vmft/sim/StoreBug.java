@@ -8,6 +8,8 @@ public enum StoreBug {
   NAMES_NOT_SYNCED,
   /** A recovery builds on log that the process before it has written, but not synced. */
   RECOVERED_LOG_NOT_SYNCED,
+  /** A recovery builds on log that only the page cache has, after a failed sync. */
+  LOG_READ_FROM_CACHE,
   /** A checkpoint does not wait for the volume. */
   VOLUME_NOT_FLUSHED,
   /** A recovery does not repeat the guest's writes. */

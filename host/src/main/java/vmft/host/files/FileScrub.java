@@ -17,6 +17,7 @@ import java.util.Optional;
 import vmft.channel.HostAndPort;
 import vmft.core.DurableFile;
 import vmft.core.Sha256;
+import vmft.core.UncachedFile;
 import vmft.host.loops.MachineFiles.Item;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
@@ -30,17 +31,19 @@ import vmft.run.GuestFile;
 import vmft.store.Catalog;
 import vmft.store.SnapshotFile;
 import vmft.store.StoreFolder;
+import vmft.store.linux.FileCache;
 
 /**
- * Scrubs the files of a machine that never change: those of its guest, and its saved memory. Each
- * has its own checksums, and another host's copy replaces a damaged one.
+ * Scrubs the files of a machine that never change: those of its guest, and its saved memory. It
+ * reads them past the page cache. Each has its own checksums, and another host's copy replaces a
+ * damaged one.
  */
 public record FileScrub(Neighbours neighbours, MachineFolder folder, MachineRecord machine) {
   private static final int BUFFER_BYTES = 1 << 20;
 
   /** Reads a file to its end. */
   @FunctionalInterface
-  private interface Check {
+  interface Check {
     boolean isIntact(InputStream file) throws IOException;
   }
 
@@ -127,9 +130,10 @@ public record FileScrub(Neighbours neighbours, MachineFolder folder, MachineReco
   }
 
   /** The supervisor fetches a file that is missing. */
-  private static boolean isIntact(Path path, Check check, Pace pace) throws InterruptedIOException {
+  static boolean isIntact(Path path, Check check, Pace pace) throws InterruptedIOException {
     try (InputStream file =
-        new BufferedInputStream(pace.limit(Files.newInputStream(path)), BUFFER_BYTES)) {
+        new BufferedInputStream(
+            pace.limit(UncachedFile.stream(path, FileCache.of(path))), BUFFER_BYTES)) {
       return check.isIntact(file);
     } catch (NoSuchFileException e) {
       return true;

@@ -6,6 +6,7 @@ import vmft.host.volume.Pace;
 import vmft.host.volume.ProgressFile;
 import vmft.host.volume.Repairs;
 import vmft.host.volume.Scrubbed;
+import vmft.host.volume.Scrubber;
 import vmft.host.volume.VolumeFiles;
 import vmft.nbd.store.FileStore;
 import vmft.volume.CheckedImage;
@@ -23,7 +24,7 @@ public record RestingVolume(MachineFolder folder, VolumeFiles files) {
       if (!image.hadTable()) {
         return Scrubbed.NO_CHECKSUMS;
       }
-      step = Scrubbed.from(first, image, pace);
+      step = new Scrubber(image).step(first, pace);
     }
     if (found.hasNews()) {
       step = repair(first);
@@ -40,7 +41,7 @@ public record RestingVolume(MachineFolder folder, VolumeFiles files) {
         ProgressFile progress = new ProgressFile(files.progress(), 0);
         CheckedImage image = files.open(FileStore.open(files.image(), false), progress, repairs)) {
       try {
-        return Scrubbed.from(first, image, Pace.FULL);
+        return new Scrubber(image).step(first, Pace.FULL);
       } finally {
         repairs.report(image);
       }

@@ -82,12 +82,13 @@ final class VolumeDelta {
 
   /** Makes an image of the same size equal to the other one, durably. */
   static void level(Source source, BlockStore own) throws IOException {
+    own.dropCache();
     long bytes = own.bytes();
     for (long offset = 0; offset < bytes; offset += RANGE) {
       ByteBuffer digests = ByteBuffer.allocate(chunks(bytes, offset) * DIGEST);
       for (long at = offset; digests.hasRemaining(); at += CHUNK) {
         ByteBuffer chunk = ByteBuffer.allocate(length(bytes, at));
-        own.read(at, chunk);
+        own.readUncached(at, chunk);
         digests.put(digest(chunk.clear()));
       }
       InputStream answer = new ByteArrayInputStream(source.differences(offset, digests.array()));

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -14,7 +15,9 @@ import java.util.HexFormat;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import vmft.core.DurableFile;
+import vmft.core.UncachedFile;
 import vmft.host.records.Progress;
+import vmft.store.linux.FileCache;
 import vmft.volume.Revision;
 
 /**
@@ -56,8 +59,9 @@ public final class ProgressFile implements AutoCloseable {
 
   /** Makes durable what it returns. */
   public static Progress read(Path path) throws IOException {
-    try {
-      Progress progress = Progress.parse(words(path)[0]);
+    // After a failed sync, the page cache says more than the disk, and another sync succeeds.
+    try (InputStream file = UncachedFile.stream(path, FileCache.of(path))) {
+      Progress progress = Progress.parse(words(file.readNBytes(BYTES))[0]);
       DurableFile.adopt(path);
       return progress;
     } catch (NoSuchFileException e) {
@@ -117,7 +121,11 @@ public final class ProgressFile implements AutoCloseable {
   }
 
   private static String[] words(Path path) throws IOException {
-    return new String(Files.readAllBytes(path), US_ASCII).strip().split(" ", -1);
+    return words(Files.readAllBytes(path));
+  }
+
+  private static String[] words(byte[] line) {
+    return new String(line, US_ASCII).strip().split(" ", -1);
   }
 
   /** Precedes all changes. */

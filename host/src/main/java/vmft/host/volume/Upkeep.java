@@ -33,6 +33,7 @@ public final class Upkeep implements AutoCloseable {
   private final VolumeFiles files;
   private final Object inode;
   private final CheckedImage image;
+  private final Scrubber scrubber;
   private final Repairs repairs;
   private final CountDownLatch closed = new CountDownLatch(1);
   private final Semaphore news = new Semaphore(0);
@@ -47,6 +48,7 @@ public final class Upkeep implements AutoCloseable {
     this.inode = inode;
     this.files = files;
     this.image = image;
+    this.scrubber = new Scrubber(image);
     this.repairs = repairs;
   }
 
@@ -140,7 +142,7 @@ public final class Upkeep implements AutoCloseable {
     Scrubbed step = new Scrubbed(0, 1, 0);
     while (!step.isLast()) {
       repairs.report(image);
-      step = Scrubbed.from(step.next(), image, isUrgent() ? Pace.URGENT : Pace.SLOW);
+      step = scrubber.step(step.next(), isUrgent() ? Pace.URGENT : Pace.SLOW);
     }
     onScrubbed();
   }
@@ -171,7 +173,7 @@ public final class Upkeep implements AutoCloseable {
           "%s was deleted or replaced while its replica uses it. Make a backup with ./vmft disk copy; then stop the machine, and verify it again"
               .formatted(files.image()));
     }
-    Scrubbed step = Scrubbed.from(firstRegion, image, Pace.FULL);
+    Scrubbed step = scrubber.step(firstRegion, Pace.FULL);
     repairs.report(image);
     if (step.isLast()) {
       onScrubbed();

@@ -3,6 +3,7 @@ package vmft.store.linux;
 import com.sun.jna.Native;
 import com.sun.jna.Platform;
 import java.nio.file.Path;
+import vmft.core.UncachedFile;
 
 /** What the host's kernel keeps of files in its memory. */
 public final class FileCache {
@@ -27,11 +28,16 @@ public final class FileCache {
 
   private static native int close(int file);
 
-  /** Lets the kernel reuse the memory of a file's first bytes. It is a hint, and cannot fail. */
-  public static void forget(Path path, long bytes) {
+  /** Evicts ranges of a file. This process must hold no lock on that file. */
+  public static UncachedFile.Eviction of(Path path) {
+    return (offset, length) -> forget(path, offset, length);
+  }
+
+  /** Lets the kernel reuse the memory of a range of a file. It is a hint, and cannot fail. */
+  public static void forget(Path path, long offset, long length) {
     int file = AVAILABLE ? open(path.toString(), READ_ONLY_NOT_INHERITED) : -1;
     if (file >= 0) {
-      var unused = posix_fadvise(file, 0, bytes, DONT_NEED);
+      var unused = posix_fadvise(file, offset, length, DONT_NEED);
       unused = close(file);
     }
   }

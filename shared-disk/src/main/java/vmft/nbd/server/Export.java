@@ -80,6 +80,7 @@ public final class Export implements Closeable {
     this.events = events;
     this.owner = ownerFile.load();
     if (!store.readOnly()) {
+      store.dropCache();
       reserveSpace();
     }
   }

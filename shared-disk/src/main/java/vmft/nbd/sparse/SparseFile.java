@@ -16,14 +16,15 @@ import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import vmft.core.UncachedFile;
 
 /**
  * A file whose holes can be found and made. Thread-safe. Systems and file systems without holes are
  * supported: the methods then report that they did nothing.
  *
- * <p>Java does not reveal the descriptor of a channel, so this class opens a second one. Both must
- * be closed together, because the kernel drops all locks of a process on a file as soon as the
- * process closes any descriptor of it.
+ * <p>Java does not reveal the descriptor of a channel, so this class opens a second one, and a
+ * third one for uncached reads. All must be closed together, because the kernel drops all locks of
+ * a process on a file as soon as the process closes any descriptor of it.
  */
 public final class SparseFile implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(SparseFile.class);
@@ -35,6 +36,7 @@ public final class SparseFile implements Closeable {
 
   private final Path path;
   private final FileChannel channel;
+  private final UncachedFile uncached;
   private final Set<String> unsupported = new HashSet<>();
 
   /**
@@ -48,11 +50,18 @@ public final class SparseFile implements Closeable {
   /** A range of a file, up to an exclusive end: a hole, which reads as zeros, or data. */
   public record Extent(boolean hole, long end) {}
 
-  private SparseFile(Path path, FileChannel channel, int descriptor) {
+  private SparseFile(Path path, FileChannel channel, int descriptor) throws IOException {
     this.path = path;
     this.channel = channel;
     this.descriptor = descriptor;
     this.hasDescriptor = descriptor != NO_DESCRIPTOR;
+    try {
+      this.uncached = UncachedFile.open(path, this::dropCache);
+    } catch (IOException e) {
+      closeDescriptor();
+      channel.close();
+      throw e;
+    }
   }
 
   /** Opens an existing file; throws what {@link FileChannel#open} throws. */
@@ -104,6 +113,10 @@ public final class SparseFile implements Closeable {
     return channel;
   }
 
+  public UncachedFile uncached() {
+    return uncached;
+  }
+
   /**
    * Makes a hole: the range reads as zeros and its space is freed.
    *
@@ -128,7 +141,11 @@ public final class SparseFile implements Closeable {
         || call(what, file -> Libc.fallocate(file, keepingSize, offset, length)).isPresent();
   }
 
-  /** Asks the kernel to forget the pages of a range that the storage has. */
+  /**
+   * Asks the kernel to forget the clean pages of a range.
+   *
+   * @param length 0 for the rest of the file
+   */
   public void dropCache(long offset, long length) throws IOException {
     var unused =
         call("drop pages", file -> Libc.posix_fadvise(file, offset, length, Libc.FADV_DONTNEED));
@@ -192,13 +209,17 @@ public final class SparseFile implements Closeable {
 
   @Override
   public void close() throws IOException {
-    synchronized (this) {
-      if (descriptor != NO_DESCRIPTOR) {
-        Libc.close(descriptor);
-        descriptor = NO_DESCRIPTOR;
-      }
+    try (channel;
+        uncached) {
+      closeDescriptor();
     }
-    channel.close();
+  }
+
+  private synchronized void closeDescriptor() {
+    if (descriptor != NO_DESCRIPTOR) {
+      Libc.close(descriptor);
+      descriptor = NO_DESCRIPTOR;
+    }
   }
 
   /** System calls, with constants from the kernel's uapi headers. */

@@ -47,8 +47,16 @@ public interface BlockStore extends Closeable {
     return cached;
   }
 
-  /** Lets the next read of a range come from the storage, as far as the range is durable. */
-  default void dropCache(long offset, long length) throws IOException {}
+  /** Like {@link #read}, but past this host's page cache. It proves what the storage has. */
+  default void readUncached(long offset, ByteBuffer into) throws IOException {
+    read(offset, into);
+  }
+
+  /**
+   * Drops what the page cache has of an earlier process, whose flush may have failed. Call it
+   * before the first write: ext4 can lose a write to such a page without an error.
+   */
+  default void dropCache() throws IOException {}
 
   /** Whether requests may block for long, because they depend on another server. */
   default boolean mayStall() {
@@ -88,7 +96,7 @@ public interface BlockStore extends Closeable {
   }
 
   /**
-   * Computes the digests of blocks, without reading holes.
+   * Computes the digests of blocks, as the storage has them, without reading holes.
    *
    * @param offset a multiple of {@link BlockDigest#BLOCK_BYTES}
    * @param length a multiple too, unless the range ends with the disk
@@ -102,7 +110,7 @@ public interface BlockStore extends Closeable {
         digests.add(BlockDigest.ZEROS);
       } else {
         block.clear().limit(Math.min(BlockDigest.BLOCK_BYTES, length - at));
-        read(offset + at, block);
+        readUncached(offset + at, block);
         digests.add(BlockDigest.of(block.flip()));
       }
     }

@@ -63,6 +63,7 @@ public final class DiskCopy {
   /** Copies a whole disk and flushes it. Holes and zeros become holes. */
   public static void copy(BlockStore from, BlockStore to, Progress progress) throws IOException {
     check(from, to);
+    to.dropCache();
     Step step =
         (offset, length) -> {
           long end = offset + length;
@@ -118,6 +119,7 @@ public final class DiskCopy {
    */
   public static long level(BlockStore from, BlockStore to, Progress progress) throws IOException {
     check(from, to);
+    to.dropCache();
     AtomicLong copied = new AtomicLong();
     Step step = (offset, length) -> copied.addAndGet(level(from, to, offset, length));
     forEachStep(COMPARE_STEP, COMPARE_THREADS, step, progress, from, to);

@@ -54,9 +54,9 @@ public final class FileStore implements BlockStore {
 
   /**
    * The kernel reports a failed write-back once and forgets the lost pages, so all later flushes
-   * must fail too.
+   * must fail too. Guarded by this object.
    */
-  private volatile IOException failedFlush;
+  private IOException failedFlush;
 
   private boolean closed;
 
@@ -165,8 +165,13 @@ public final class FileStore implements BlockStore {
   }
 
   @Override
-  public void dropCache(long offset, long length) throws IOException {
-    file.dropCache(offset, length);
+  public void dropCache() throws IOException {
+    try {
+      channel.force(false); // the kernel keeps dirty pages
+    } catch (IOException e) {
+      // The earlier process has confirmed none of those writes. They are lost, as in a power cut.
+    }
+    file.dropCache(0, 0);
   }
 
   @Override
@@ -179,11 +184,24 @@ public final class FileStore implements BlockStore {
     while (into.hasRemaining()) {
       int count = channel.read(into, offset);
       if (count < 0) {
-        throw new EOFException(
-            "image %s: the file was truncated; no data at %d".formatted(path, offset));
+        throw truncated(offset);
       }
       offset += count;
     }
+  }
+
+  @Override
+  public void readUncached(long offset, ByteBuffer into) throws IOException {
+    long end = offset + into.remaining();
+    file.uncached().read(offset, into);
+    if (into.hasRemaining()) {
+      throw truncated(end - into.remaining());
+    }
+  }
+
+  private EOFException truncated(long offset) {
+    return new EOFException(
+        "image %s: the file was truncated; no data at %d".formatted(path, offset));
   }
 
   @Override
@@ -217,8 +235,9 @@ public final class FileStore implements BlockStore {
     return full ? new StorageFullException("image " + path + ": no space left", e) : e;
   }
 
+  /** One flush runs at a time, because the kernel reports a failure to only one of them. */
   @Override
-  public void flush() throws IOException {
+  public synchronized void flush() throws IOException {
     IOException earlier = failedFlush;
     if (earlier != null) {
       throw new IOException(

@@ -17,6 +17,7 @@ import java.util.stream.IntStream;
 import java.util.zip.CRC32;
 import vmft.core.DurableFile;
 import vmft.core.Term;
+import vmft.nbd.sparse.SparseFile;
 
 /**
  * The durable record of an export's owner. The file has two slots, which are overwritten in turn.
@@ -100,7 +101,7 @@ public final class OwnerFile {
     String text = "";
     try {
       if (Files.size(file) <= SLOTS * SLOT_BYTES) {
-        text = Files.readString(file, StandardCharsets.ISO_8859_1);
+        text = new String(readUncached(), StandardCharsets.ISO_8859_1);
       }
     } catch (NoSuchFileException e) {
       return Optional.empty();
@@ -124,6 +125,15 @@ public final class OwnerFile {
               .formatted(file));
     }
     return newest;
+  }
+
+  /** The page cache may have an owner that a failed {@link #save} has left there. */
+  private byte[] readUncached() throws IOException {
+    try (SparseFile opened = SparseFile.open(file, true)) {
+      ByteBuffer content = ByteBuffer.allocate((int) opened.uncached().bytes());
+      opened.uncached().read(0, content);
+      return content.array();
+    }
   }
 
   private static Optional<Entry> parse(String text, int slot) {

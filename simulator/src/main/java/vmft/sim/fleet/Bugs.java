@@ -30,6 +30,10 @@ interface Bugs extends Decisions {
     return StoreBug.NONE;
   }
 
+  default boolean joinsReadTheDisk() {
+    return true;
+  }
+
   default boolean locksAreExclusive() {
     return true;
   }

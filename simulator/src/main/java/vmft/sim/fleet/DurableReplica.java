@@ -85,7 +85,7 @@ final class DurableReplica extends SimReplica {
   private final List<Stream> workers = new ArrayList<>();
   private final Deque<ObjLongConsumer<Replica>> inbox = new ArrayDeque<>();
   private final String storeId;
-  private SimFiles files;
+  SimFiles files;
   private Store.Parts parts;
 
   /** Where the machine stands when it starts. */

@@ -26,6 +26,7 @@ public final class FleetSimulation {
   private final Operators operators;
   private final Inspector inspector;
   private final Clones clones;
+  private final LyingCache lyingCache;
 
   private final Focus focus;
 
@@ -62,6 +63,7 @@ public final class FleetSimulation {
     operators = new Operators(world, List.of("bank", "kv", "shop").subList(0, machines));
     inspector = new Inspector(world);
     clones = new Clones(world, faults, operators, new SimRandom(SimRandom.mix(~seed)));
+    lyingCache = new LyingCache(world, faults, new SimRandom(SimRandom.mix(~seed)).fork());
   }
 
   /**
@@ -93,6 +95,7 @@ public final class FleetSimulation {
     world.runFor(3 * SECOND);
     operators.createAll(focus == Focus.STORES ? 100 : 15);
     clones.plan();
+    lyingCache.plan();
     world.arbiter.lostAnswers = random.chance(50) ? 0 : random.below(12);
     world.runFor(random.between(0, 12 * SECOND));
     int commands = focus == Focus.STORES ? 10 : 20 + random.below(60);

@@ -59,6 +59,12 @@ final class Folder implements MachineFiles {
     boolean synced = true;
     boolean markedIncomplete;
 
+    /** Whether the page cache has a write that the disk has lost. See {@link LyingCache}. */
+    boolean cacheLies;
+
+    /** Whether a join has skipped that write. */
+    boolean lacksSkippedWrite;
+
     /** The id of the store or saved memory that fits it. */
     String memory = "";
 
@@ -74,6 +80,12 @@ final class Folder implements MachineFiles {
       copy.memory = memory;
       copy.blocks = blocks == null ? null : blocks.copy();
       return copy;
+    }
+
+    /** A join or a fetch has copied the blocks that differ. */
+    void onLevelled(Bugs bugs) {
+      lacksSkippedWrite = cacheLies && !bugs.joinsReadTheDisk();
+      synced = true;
     }
 
     boolean hasAllOf(Ledger writes) {
@@ -260,7 +272,8 @@ final class Folder implements MachineFiles {
 
   void loseUnsynced() {
     for (Disk disk : disks().toList()) {
-      disk.content = disk.synced ? disk.content : Disk.TORN;
+      disk.content = disk.synced && !disk.lacksSkippedWrite ? disk.content : Disk.TORN;
+      disk.cacheLies = false;
       if (disk.blocks != null) {
         disk.blocks.losePower(world.random);
       }

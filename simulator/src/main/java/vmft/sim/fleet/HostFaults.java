@@ -123,7 +123,7 @@ final class HostFaults {
   }
 
   /** All replicas die, and the power fails while this host recovers. */
-  private void interruptRecovery(Node node) {
+  void interruptRecovery(Node node) {
     for (Node other : world.nodes) {
       other.fuse = 0;
       List.copyOf(other.tasks).stream()

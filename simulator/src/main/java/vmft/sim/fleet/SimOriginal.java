@@ -99,7 +99,7 @@ final class SimOriginal implements Original {
     to.ledger = from.ledger;
     to.content = from.content;
     to.progress = from.progress;
-    to.synced = true;
+    to.onLevelled(world.bugs);
     to.blocks = null;
     if (from.blocks != null) {
       to.blocks = new SimVolume(node::onDiskAccess, world.bugs.ofStores());

@@ -310,7 +310,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
       disk.ledger = primary.disk.ledger;
       disk.content = primary.disk.content;
       disk.progress = new Progress(0, primary.disk.progress.count());
-      disk.synced = true;
+      disk.onLevelled(world.bugs);
     }
     truth.onProtected(this);
   }

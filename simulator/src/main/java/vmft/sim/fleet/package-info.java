@@ -6,7 +6,7 @@
  * <pre>
  * a run       FleetSimulation, World, Node, Folder
  * processes   Task and its subclasses; SimReplica and its subclasses
- * faults      HostFaults, FolderFaults, MajorityLoss, Operators
+ * faults      HostFaults, FolderFaults, LyingCache, MajorityLoss, Operators
  * checkers    Truth and ConfirmedData for safety; Inspector, DiskSurvey and Adviser for recovery
  * </pre>
  *

@@ -3,15 +3,21 @@ package vmft.sim.volume;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
 import vmft.sim.SimRandom;
 
-/** A file on a disk that tears writes in a power cut, and that can lose or misdirect one. */
+/**
+ * A file on a disk that tears writes in a power cut, and that can lose or misdirect one. Its page
+ * cache lies like that of Linux: it keeps what a failed flush has lost, and it hides damage.
+ */
 final class FaultyFile implements BlockStore {
   /** What happens to the next write. */
   enum Fault {
@@ -21,7 +27,11 @@ final class FaultyFile implements BlockStore {
   }
 
   /** A part of a write that lies in one sector. */
-  private record Unsynced(int sector, int offset, byte[] data) {}
+  private record Unsynced(int sector, int offset, byte[] data) {
+    int end() {
+      return offset + data.length;
+    }
+  }
 
   private final SimRandom random;
   private final IntUnaryOperator sectorBytes;
@@ -30,8 +40,16 @@ final class FaultyFile implements BlockStore {
   private byte[] content;
   private byte[] durable;
 
+  /** The bytes in clean pages that the disk may lack. */
+  private final BitSet onlyCached = new BitSet();
+
   Fault next = Fault.NONE;
   boolean syncs = true;
+  boolean bypassesCache = true;
+
+  /** Ends the process after the next flush of data, which fails; null if flushes succeed. */
+  Runnable onFailedFlush;
+
   Runnable onFlush = () -> {};
 
   /**
@@ -46,12 +64,26 @@ final class FaultyFile implements BlockStore {
     this.beforeAccess = beforeAccess;
   }
 
+  /** What the disk has, or gets with the next flush. */
   byte[] copy(long offset, long length) {
-    return Arrays.copyOfRange(content, (int) offset, (int) (offset + length));
+    byte[] copy = Arrays.copyOfRange(content, (int) offset, (int) (offset + length));
+    if (!onlyCached.isEmpty()) {
+      onlyCached.get((int) offset, (int) (offset + length)).stream()
+          .forEach(at -> copy[at] = durable[(int) offset + at]);
+    }
+    return copy;
   }
 
   boolean has(byte[] volume, int from, int to) {
-    return Arrays.equals(content, from, to, volume, from, to);
+    return Arrays.equals(copy(from, to - from), 0, to - from, volume, from, to);
+  }
+
+  /** Damages the disk under a clean page, which stays in the cache. */
+  void flipBitBehindCache(int offset) {
+    if (unsynced.stream().noneMatch(it -> it.offset <= offset && offset < it.end())) {
+      durable[offset] = (byte) (durable[offset] ^ (1 << random.below(Byte.SIZE)));
+      onlyCached.set(offset);
+    }
   }
 
   void flipBit(int offset) {
@@ -63,6 +95,7 @@ final class FaultyFile implements BlockStore {
   void replace(byte[] past) {
     content = past.clone();
     durable = past.clone();
+    onlyCached.clear();
     unsynced.clear();
   }
 
@@ -100,6 +133,23 @@ final class FaultyFile implements BlockStore {
   }
 
   @Override
+  public void readUncached(long offset, ByteBuffer into) {
+    if (bypassesCache) {
+      into.put(copy(offset, into.remaining()));
+    } else {
+      read(offset, into);
+    }
+  }
+
+  @Override
+  public void dropCache() {
+    if (bypassesCache) {
+      content = copy(0, content.length);
+      onlyCached.clear();
+    }
+  }
+
+  @Override
   public void write(long offset, ByteBuffer from) {
     beforeAccess.run();
     byte[] data = new byte[from.remaining()];
@@ -115,6 +165,7 @@ final class FaultyFile implements BlockStore {
       int size = sectorBytes.applyAsInt(at);
       int end = Math.min(start + data.length, at - at % size + size);
       System.arraycopy(data, at - start, content, at, end - at);
+      onlyCached.clear(at, end);
       unsynced.add(new Unsynced(at - at % size, at, copy(at, end - at)));
       at = end;
     }
@@ -123,12 +174,31 @@ final class FaultyFile implements BlockStore {
   @Override
   public void flush() {
     beforeAccess.run();
+    if (onFailedFlush != null && !unsynced.isEmpty()) {
+      failFlush();
+    }
     if (syncs) {
       unsynced.forEach(
           it -> System.arraycopy(content, it.offset, durable, it.offset, it.data.length));
       unsynced.clear();
       onFlush.run();
     }
+  }
+
+  /** The pages become clean, although some of them never reach the disk. */
+  private void failFlush() {
+    Runnable end = onFailedFlush;
+    onFailedFlush = null;
+    Map<Integer, Boolean> lost = new HashMap<>();
+    for (Unsynced write : unsynced) {
+      if (lost.computeIfAbsent(write.sector, it -> random.chance(60))) {
+        onlyCached.set(write.offset, write.end());
+      } else {
+        System.arraycopy(content, write.offset, durable, write.offset, write.data.length);
+      }
+    }
+    unsynced.clear();
+    end.run();
   }
 
   @Override

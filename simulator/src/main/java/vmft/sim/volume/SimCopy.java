@@ -85,6 +85,8 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
             this::beforeAccess);
     image.onFlush = unflushed::clear;
     table.syncs = bug != VolumeBug.TABLE_NOT_SYNCED;
+    image.bypassesCache = bug != VolumeBug.CACHE_TRUSTED;
+    table.bypassesCache = image.bypassesCache;
     written = new byte[(int) layout.bytes()];
   }
 
@@ -92,6 +94,17 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
     if (accessesLeft >= 0 && accessesLeft-- == 0) {
       throw new Killed(this);
     }
+  }
+
+  /** The replica ends over that failure. What it had not flushed may be gone. */
+  void failNextFlush(FaultyFile file) {
+    file.onFailedFlush =
+        () -> {
+          if (file == image) {
+            forgetUnflushed();
+          }
+          throw new Killed(this);
+        };
   }
 
   void open(OtherCopies others) throws IOException {
@@ -141,12 +154,16 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
     hasPower = false;
     image.losePower();
     table.losePower();
-    unflushed.forEach(this::acceptWhereFound);
-    unflushed.clear();
+    forgetUnflushed();
     if (!revision.equals(durableRevision) && random.chance(50)) {
       revision = durableRevision;
       lostRevision = true;
     }
+  }
+
+  private void forgetUnflushed() {
+    unflushed.forEach(this::acceptWhereFound);
+    unflushed.clear();
   }
 
   void onWritten(int offset, byte[] data) {

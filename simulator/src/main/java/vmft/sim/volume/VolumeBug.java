@@ -16,6 +16,9 @@ enum VolumeBug {
   /** A zone changes before the disk has the header that calls it hot. */
   TABLE_NOT_SYNCED,
 
+  /** A join and a scrub believe the page cache. */
+  CACHE_TRUSTED,
+
   /** A table from the past counts. */
   REVISION_FORGOTTEN
 }

@@ -20,7 +20,8 @@ import vmft.volume.Layout;
 
 /**
  * Runs one seed: a guest's requests, joins and takeovers, kills and power cuts at any write, and
- * disks that flip bits, lose or misdirect writes, or get a file from the past.
+ * disks that flip bits, lose or misdirect writes, or get a file from the past. In every third run,
+ * flushes fail, and page caches hide that and some of the damage.
  */
 public final class VolumeSimulation {
   private static final int STEPS = 150;
@@ -39,6 +40,7 @@ public final class VolumeSimulation {
   private int faultsLeft;
 
   private final boolean tablesFail;
+  private final boolean cachesLie;
 
   private VolumeSimulation(long seed, Consumer<String> story, VolumeBug bug) {
     random = new SimRandom(SimRandom.mix(seed));
@@ -49,6 +51,7 @@ public final class VolumeSimulation {
     pair = new VolumePair(copies, layout, checker, random, bug, this::tell);
     faultsLeft = random.chance(25) ? 0 : 1 << random.below(4);
     tablesFail = random.chance(40);
+    cachesLie = Math.floorMod(seed, 3) == 2;
   }
 
   /**
@@ -164,7 +167,7 @@ public final class VolumeSimulation {
   }
 
   private void disturb(SimCopy some) throws IOException {
-    switch (random.below(6)) {
+    switch (random.below(cachesLie ? 9 : 6)) {
       case 0 -> {
         pair.stop();
         // Only a start reads the headers and summaries.
@@ -179,6 +182,11 @@ public final class VolumeSimulation {
       }
       case 2 -> crash(some);
       case 3 -> blackout();
+      case 6, 7, 8 -> {
+        boolean ofTable = random.chance(25);
+        tell("%s: the next flush of the %s fails".formatted(some, ofTable ? "table" : "image"));
+        some.failNextFlush(ofTable ? some.table : some.image);
+      }
       default -> some.accessesLeft = random.below(8);
     }
   }
@@ -231,8 +239,13 @@ public final class VolumeSimulation {
     } else {
       int start = ofTable && random.chance(80) ? Layout.HEADERS_END : 0;
       int offset = start + random.below(ofTable && start == 0 ? 64 : (int) file.bytes() - start);
-      tell(name + "has a flipped bit in byte " + offset);
-      file.flipBit(offset);
+      if (cachesLie && random.chance(50)) {
+        tell(name + "has a flipped bit behind its cache in byte " + offset);
+        file.flipBitBehindCache(offset);
+      } else {
+        tell(name + "has a flipped bit in byte " + offset);
+        file.flipBit(offset);
+      }
     }
   }
 
@@ -244,6 +257,8 @@ public final class VolumeSimulation {
       copy.hasPower = true;
       copy.image.next = FaultyFile.Fault.NONE;
       copy.table.next = FaultyFile.Fault.NONE;
+      copy.image.onFailedFlush = null;
+      copy.table.onFailedFlush = null;
     }
     if (!pair.runs()) {
       pair.start();

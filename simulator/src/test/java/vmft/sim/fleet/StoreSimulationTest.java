@@ -56,8 +56,11 @@ class StoreSimulationTest {
         .isEqualTo(FleetSimulation.run(7, Focus.STORES, null).hash());
   }
 
+  /** {@link LyingCacheTest} has the bug that needs a failed sync. */
   @ParameterizedTest
-  @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  @EnumSource(
+      names = {"NONE", "LOG_READ_FROM_CACHE"},
+      mode = EnumSource.Mode.EXCLUDE)
   @Tag("slow")
   void plantedBugIsCaught(StoreBug bug) {
     Bugs planted =

@@ -60,6 +60,8 @@ class VolumeSimulationTest {
     "DISPUTED_BLOCKS_DROPPED, the last intact copy of a block is never overwritten",
     "CHECKSUMS_FORGOTTEN, the guest reads only what it has written",
     "TABLE_NOT_SYNCED, damage is reported only where there is some",
+    "CACHE_TRUSTED, damage is reported only where there is some",
+    "CACHE_TRUSTED, a scrub repairs every block that one copy has",
     "REVISION_FORGOTTEN, the last intact copy of a block is never overwritten"
   })
   @Tag("slow")

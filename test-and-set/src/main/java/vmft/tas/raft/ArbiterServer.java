@@ -195,6 +195,7 @@ public final class ArbiterServer implements AutoCloseable {
                             .formatted(id, aside)));
       }
       TornEntry.cut(storage.raft());
+      storage.makeDurable();
       RaftServer.Builder builder =
           RaftServer.newBuilder()
               .setServerId(RaftSettings.peer(member).getId())

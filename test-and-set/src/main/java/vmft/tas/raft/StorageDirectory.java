@@ -22,6 +22,7 @@ import java.util.regex.Matcher;
 import java.util.stream.Stream;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import vmft.core.DurableFile;
+import vmft.core.UncachedFile;
 
 /**
  * The directory of one replica, used by one process at a time.
@@ -33,6 +34,7 @@ import vmft.core.DurableFile;
  * last-vote     see {@link LastVote}
  * damaged-TIME/ a former raft/
  * set-aside-TIME/ a former raft/, of a group that the host has left for another one
+ * rewritten     exists for a moment; see {@link #makeDurable}
  * probe         exists for a moment while the disk is tested
  * </pre>
  *
@@ -79,6 +81,33 @@ final class StorageDirectory implements AutoCloseable {
 
   LastVote lastVote() {
     return new LastVote(directory.resolve("last-vote"));
+  }
+
+  /**
+   * Makes the disk have all that Ratis is about to read. After a failed sync, the page cache has
+   * entries that the disk lacks, and this replica would acknowledge them. Such a file is replaced,
+   * because another sync would succeed without writing them.
+   */
+  void makeDurable() throws IOException {
+    List<Path> files;
+    try (Stream<Path> found = Files.find(raft(), 3, (file, is) -> is.isRegularFile())) {
+      files = found.toList();
+    }
+    for (Path file : files) {
+      if (UncachedFile.matchesCache(file, StorageDirectory::refuseEviction)) {
+        DurableFile.adopt(file);
+      } else {
+        // Ratis would take an unfinished file in its own folder for a part of the log.
+        Path rewritten = directory.resolve("rewritten");
+        DurableFile.replace(rewritten, out -> Files.copy(file, out));
+        DurableFile.rename(rewritten, file);
+      }
+    }
+  }
+
+  /** Without O_DIRECT, every file is replaced. They are small. */
+  private static void refuseEviction(long offset, long length) throws IOException {
+    throw new IOException("the file system has no direct reads");
   }
 
   /**
