@@ -27,6 +27,11 @@ public interface FrameSink {
     return false;
   }
 
+  /** Refines {@link #isConnected}, for a cable that asks the network beyond its other end. */
+  default Contact contact() {
+    return Contact.of(isConnected());
+  }
+
   /** Shows a term to the switch, which then drops frames from replicas with earlier ones. */
   default void showTerm(Term term) {}
 }

@@ -30,7 +30,10 @@ import vmft.host.loops.Promise;
 import vmft.host.loops.Supervisor;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostFacts;
+import vmft.host.records.MachineRecord;
 import vmft.host.records.OwnAddress;
+import vmft.host.records.Setting;
+import vmft.net.tap.Greeter;
 import vmft.net.tap.HostNetwork;
 import vmft.run.Ports;
 import vmft.tas.raft.HostArbiter;
@@ -240,11 +243,13 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   /** On a thread of its own, because each gateway needs a moment to start. */
   private void serve(Optional<SingleSwitches> switches, Consumer<String> notes) {
     Journal journal = new Journal();
+    Greeter greeter = new Greeter();
     try {
       while (true) {
         Fleet fleet = unpublished.take();
         if (registry.hosts().localFolder().isEmpty()) {
           journal.changesIn(fleet, System.nanoTime()).forEach(notes);
+          greeter.greet(networksIn(fleet));
         }
         leaveLeadIfDue(fleet);
         try {
@@ -264,6 +269,16 @@ final class HostLoop implements HostController.Host, AutoCloseable {
       switches.ifPresent(SingleSwitches::close);
       gateways.ifPresent(Gateways::close);
     }
+  }
+
+  /** The networks of the hosts in which machines run. */
+  private static List<Greeter.Network> networksIn(Fleet fleet) {
+    return fleet.machines().values().stream()
+        .filter(MachineRecord::hasReplica)
+        .flatMap(it -> it.blueprint().stream())
+        .filter(it -> it.sharesCard() || it.get(Setting.BRIDGE).isPresent())
+        .map(it -> new Greeter.Network(it.get(Setting.BRIDGE), it.addresses()))
+        .toList();
   }
 
   private void leaveLeadIfDue(Fleet fleet) {

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import vmft.core.Term;
+import vmft.packet.Contact;
 import vmft.packet.FrameSink;
 
 /** A replica's end of the mail. It stands between the machine and its cable. Thread-safe. */
@@ -74,6 +75,11 @@ public final class Mailbox {
       @Override
       public boolean isConnected() {
         return cable.isConnected();
+      }
+
+      @Override
+      public Contact contact() {
+        return cable.contact();
       }
 
       @Override

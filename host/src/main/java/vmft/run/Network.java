@@ -11,10 +11,11 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.host.records.Reach;
 import vmft.mail.Mailbox;
-import vmft.net.address.IpAddress;
+import vmft.net.address.Lan;
 import vmft.net.netty.SwitchClient;
 import vmft.net.tap.AddressPort;
 import vmft.net.tap.BridgePort;
+import vmft.net.tap.HostPort;
 import vmft.packet.FrameSink;
 import vmft.packet.MacAddress;
 import vmft.replica.runtime.NetworkInput;
@@ -34,13 +35,16 @@ public record Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gate
   }
 
   Reach reach(DiskAttachment disk) {
+    Optional<HostPort> port = cable instanceof HostPort it ? Optional.of(it) : Optional.empty();
     return new Reach(
         cable != null && cable.isConnected(),
         gateways.get(),
         disk.fault().orElse(null),
         null,
-        cable instanceof AddressPort port ? port.warning().orElse(null) : null,
-        disk.report().orElse(null));
+        port.flatMap(HostPort::warning).orElse(null),
+        disk.report().orElse(null),
+        port.map(HostPort::contact).orElse(null),
+        port.flatMap(HostPort::gap).orElse(null));
   }
 
   World world(GuestConsole console, Mailbox mail) {
@@ -72,11 +76,10 @@ public record Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gate
    *
    * @param starts whether no replica runs it yet, so that the addresses must be free
    */
-  public static Network attachToCard(
-      MacAddress guest, List<IpAddress> addresses, boolean starts, NetworkInput input)
+  public static Network attachToCard(MacAddress guest, Lan lan, boolean starts, NetworkInput input)
       throws InterruptedException {
     try {
-      AddressPort cable = AddressPort.open(guest, addresses, input);
+      AddressPort cable = AddressPort.open(guest, lan, input);
       Optional<String> inUse = starts ? cable.probe() : Optional.empty();
       if (inUse.isPresent()) {
         cable.close();

@@ -5,6 +5,7 @@ import java.util.Objects;
 import vmft.core.ByteRange;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
+import vmft.packet.Contact;
 
 /**
  * The messages primary and backup exchange over the logging channel. The primary opens with {@link
@@ -235,7 +236,7 @@ public sealed interface Message {
    *
    * @param executedCount instructions the backup has executed; tells the primary how far the backup
    *     lags behind
-   * @param networkConnected whether the backup is connected to the clients' network
+   * @param contact how well the backup reaches the clients' network
    * @param obstacle why the backup could not take over now, in one line; empty if it could
    * @param silenceLimitMillis how long the backup tolerates a silent primary now; 0 if unknown
    * @param storedEnd on a durable machine, the outputs of later entries still wait for the backup's
@@ -244,7 +245,7 @@ public sealed interface Message {
   record Acknowledgement(
       LogPosition receivedEnd,
       long executedCount,
-      boolean networkConnected,
+      Contact contact,
       String obstacle,
       int silenceLimitMillis,
       LogPosition storedEnd)
@@ -254,6 +255,10 @@ public sealed interface Message {
       Objects.requireNonNull(obstacle, "obstacle");
     }
 
+    public boolean networkConnected() {
+      return contact != Contact.NONE;
+    }
+
     /** From a backup without a store. */
     public Acknowledgement(
         LogPosition receivedEnd,
@@ -261,7 +266,13 @@ public sealed interface Message {
         boolean networkConnected,
         String obstacle,
         int silenceLimitMillis) {
-      this(receivedEnd, executedCount, networkConnected, obstacle, silenceLimitMillis, receivedEnd);
+      this(
+          receivedEnd,
+          executedCount,
+          Contact.of(networkConnected),
+          obstacle,
+          silenceLimitMillis,
+          receivedEnd);
     }
 
     /** From a backup that does not report its silence limit. */

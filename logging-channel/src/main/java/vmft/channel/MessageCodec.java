@@ -27,6 +27,7 @@ import vmft.log.Invariants;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
 import vmft.log.MalformedDataException;
+import vmft.packet.Contact;
 
 /** Converts a {@link Message} to and from the types of {@code channel.proto}. */
 public final class MessageCodec {
@@ -34,6 +35,10 @@ public final class MessageCodec {
 
   /** An entry has at least a type and an instruction count. */
   private static final int MIN_ENTRY_BYTES = 2;
+
+  /** By their codes in an acknowledgement. */
+  private static final List<Contact> CONTACTS =
+      List.of(Contact.UNKNOWN, Contact.UNPROVEN, Contact.NO_HOST, Contact.NO_ROUTER, Contact.FULL);
 
   private MessageCodec() {}
 
@@ -60,6 +65,7 @@ public final class MessageCodec {
           .setReceivedEnd(acknowledgement.receivedEnd().value())
           .setExecutedCount(acknowledgement.executedCount())
           .setNetworkConnected(acknowledgement.networkConnected())
+          .setContact(Math.max(0, CONTACTS.indexOf(acknowledgement.contact())))
           .setObstacle(acknowledgement.obstacle())
           .setSilenceLimitMillis(acknowledgement.silenceLimitMillis())
           .setUnstored(acknowledgement.receivedEnd().value() - acknowledgement.storedEnd().value());
@@ -182,10 +188,16 @@ public final class MessageCodec {
     return new Acknowledgement(
         new LogPosition(receivedEnd),
         executedCount,
-        acknowledgement.getNetworkConnected(),
+        contactIn(acknowledgement),
         oneLine(acknowledgement.getObstacle()),
         acknowledgement.getSilenceLimitMillis(),
         new LogPosition(receivedEnd - acknowledgement.getUnstored()));
+  }
+
+  private static Contact contactIn(ChannelProto.Acknowledgement acknowledgement) {
+    int code = acknowledgement.getContact();
+    Contact said = code >= 0 && code < CONTACTS.size() ? CONTACTS.get(code) : Contact.UNKNOWN;
+    return acknowledgement.getNetworkConnected() ? said : Contact.NONE;
   }
 
   private static ChannelProto.Snapshot encode(Snapshot snapshot) {

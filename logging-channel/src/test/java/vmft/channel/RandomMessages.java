@@ -19,6 +19,7 @@ import vmft.log.EntryCodec;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
 import vmft.log.RandomEntries;
+import vmft.packet.Contact;
 
 /** Generates messages of every type from a seed. */
 public final class RandomMessages {
@@ -40,13 +41,16 @@ public final class RandomMessages {
               peer());
       case 1 -> new Welcome(anyLong(), random.nextBoolean());
       case 2 -> new Refusal("reason " + random.nextInt());
-      case 3 ->
-          new Acknowledgement(
-              new LogPosition(anyLong()),
-              anyLong(),
-              random.nextBoolean(),
-              random.nextBoolean() ? "" : "obstacle " + random.nextInt(),
-              random.nextInt(60_001));
+      case 3 -> {
+        LogPosition end = new LogPosition(anyLong());
+        yield new Acknowledgement(
+            end,
+            anyLong(),
+            Contact.values()[random.nextInt(Contact.values().length)],
+            random.nextBoolean() ? "" : "obstacle " + random.nextInt(),
+            random.nextInt(60_001),
+            end);
+      }
       case 4 ->
           new Join(
               "t1=host:" + random.nextInt(9_999), random.nextInt(9), peer(), random.nextBoolean());

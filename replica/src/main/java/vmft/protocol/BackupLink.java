@@ -18,6 +18,7 @@ import vmft.log.Invariants;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
+import vmft.packet.Contact;
 import vmft.protocol.FailureDetector.Signal;
 import vmft.protocol.FailureDetector.Suspicion;
 
@@ -46,6 +47,15 @@ final class BackupLink {
    * move the machine each time.
    */
   private static final int NETWORK_STAY = 5;
+
+  /**
+   * Network limits for which a backup must have better contact than a primary that still has some.
+   * The replicas notice a returning router or a new neighbour one after the other.
+   */
+  private static final int CONTACT_LIMITS = 3;
+
+  /** Network limits for which a backup may have worse contact before a spare should replace it. */
+  private static final int CUT_OFF_LIMITS = 5;
 
   /**
    * Longer than the backup needs to notice that the disk's server is gone. It must not take the
@@ -91,6 +101,13 @@ final class BackupLink {
   private Partner partner;
 
   private BackupAdvantage network;
+  private BackupAdvantage betterContact;
+  private Contact contact = Contact.NONE;
+
+  /** The last time at which the backup's contact was as good as the primary's. */
+  private long equalContactAt;
+
+  private boolean cutOff;
   private BackupAdvantage disk;
   private Lateness lateness;
 
@@ -220,6 +237,8 @@ final class BackupLink {
     throttle.setJoining(true);
     long limit = settings.networkLimit().toNanos();
     network = new BackupAdvantage(limit, now + NETWORK_STAY * limit, now);
+    betterContact = new BackupAdvantage(CONTACT_LIMITS * limit, now + NETWORK_STAY * limit, now);
+    equalContactAt = now;
     disk = new BackupAdvantage(DISK_LIMIT, now, now);
     lateness = new Lateness(settings.silence().heartbeatInterval().toNanos(), now);
   }
@@ -409,7 +428,9 @@ final class BackupLink {
     storedEnd = ack.storedEnd();
     lateness.onHeard(now);
     lateness.onAcknowledged(storedEnd, executed);
+    contact = ack.contact();
     network.onBackup(ack.networkConnected());
+    betterContact.onBackup(ack.networkConnected());
     disk.onBackup(obstacle != Obstacle.DISK_UNREACHABLE);
     // A backup that catches up may have a full buffer. It receives nothing until it has room.
     boolean stalls = protectedFrom != null && (!catchesUp || delay(now) > Patience.MAXIMUM);
@@ -467,9 +488,9 @@ final class BackupLink {
     return Math.max(silenceLimit, patience.limit(now));
   }
 
-  /** Whether the backup reaches the clients' network. */
-  boolean networkConnected() {
-    return network.backupReaches();
+  /** How well the backup reaches the clients' network. */
+  Contact contact() {
+    return contact;
   }
 
   boolean reachesDisk() {
@@ -491,9 +512,15 @@ final class BackupLink {
     return standstill >= MAX_STANDSTILL;
   }
 
-  /** See {@link BackupAdvantage#exists}. */
-  boolean aloneReachesClients(boolean primaryReaches, long now) {
-    return network.exists(primaryReaches, now);
+  /**
+   * See {@link BackupAdvantage#exists}. Also notes whether the backup is the one that is cut off.
+   */
+  boolean reachesMoreClients(Contact ofPrimary, long now) {
+    equalContactAt = contact.isWorseThan(ofPrimary) ? equalContactAt : now;
+    cutOff = now - equalContactAt >= CUT_OFF_LIMITS * settings.networkLimit().toNanos();
+    boolean alone = network.exists(ofPrimary != Contact.NONE, now);
+    boolean better = betterContact.exists(!ofPrimary.isWorseThan(contact), now);
+    return alone || better;
   }
 
   /** See {@link BackupAdvantage#exists}. */
@@ -590,7 +617,8 @@ final class BackupLink {
   }
 
   Roster.Entry entry() {
-    return new Roster.Entry(id().text(), peer.host(), obstacle() == Obstacle.NONE, lateness.pace());
+    return new Roster.Entry(
+        id().text(), peer.host(), obstacle() == Obstacle.NONE, lateness.pace(), cutOff);
   }
 
   /** As far as this backup is concerned, outputs with entries before this position may leave. */

@@ -3,6 +3,7 @@ package vmft.protocol;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import vmft.packet.Contact;
 
 /**
  * A change of a healthy pair that an operator wants, or the primary itself. It begins when nothing
@@ -46,11 +47,11 @@ record PlannedChange(Kind kind, BackupLink backup, String why, boolean servesNob
   /**
    * What prevents the change now.
    *
-   * @param networkConnected whether the primary reaches the clients
+   * @param contact how well the primary reaches the clients
    * @param diskReachable whether it reaches the disk
    */
   Optional<Objection> objection(
-      Arbiter arbiter, Backups backups, boolean networkConnected, boolean diskReachable, long now) {
+      Arbiter arbiter, Backups backups, Contact contact, boolean diskReachable, long now) {
     boolean backupKnows = kind == Kind.HAND_OVER && arbiter.isSilentForLong(now);
     if (!backupKnows && !arbiter.hasAnsweredSince(since)) {
       return Optional.of(
@@ -59,7 +60,7 @@ record PlannedChange(Kind kind, BackupLink backup, String why, boolean servesNob
               "the arbiter has no majority; start its servers, and check their disks: "
                   + arbiter.servers()));
     }
-    if (dropsAll() && !networkConnected && backup.networkConnected()) {
+    if (dropsAll() && contact == Contact.NONE && backup.contact() != Contact.NONE) {
       return Optional.of(
           new Objection(
               Objection.Cause.BACKUP_NEEDED,
@@ -83,18 +84,18 @@ record PlannedChange(Kind kind, BackupLink backup, String why, boolean servesNob
       return Optional.of(
           new Objection(Objection.Cause.BACKUP_NEEDED, "no other backup could take over"));
     }
-    return kind == Kind.HAND_OVER ? objectionToSuccessor(networkConnected, now) : Optional.empty();
+    return kind == Kind.HAND_OVER ? objectionToSuccessor(contact, now) : Optional.empty();
   }
 
   boolean dropsAll() {
     return kind == Kind.UNPROTECT || kind == Kind.DROP_ALL;
   }
 
-  private Optional<Objection> objectionToSuccessor(boolean networkConnected, long now) {
+  private Optional<Objection> objectionToSuccessor(Contact contact, long now) {
     if (backup.obstacle() != Obstacle.NONE) {
       return Optional.of(new Objection(Objection.Cause.BACKUP_UNFIT, backup.obstacle().text()));
     }
-    if (networkConnected && !backup.networkConnected()) {
+    if (backup.contact().isWorseThan(contact)) {
       return Optional.of(
           new Objection(
               Objection.Cause.BACKUP_UNFIT, "the backup does not reach the clients' network"));

@@ -57,7 +57,7 @@ final class Primary extends WithBackup {
     return backups.stream()
         .min(
             Comparator.comparing((BackupLink it) -> it.obstacle() != Obstacle.NONE)
-                .thenComparing(it -> !it.networkConnected())
+                .thenComparing(BackupLink::contact, Comparator.reverseOrder())
                 .thenComparing(it -> it.entry().pace() == Roster.Pace.SLOW))
         .orElseThrow();
   }
@@ -83,7 +83,7 @@ final class Primary extends WithBackup {
     boolean clientsLost = false;
     diskLost = false;
     for (BackupLink backup : backups) {
-      clientsLost |= backup.aloneReachesClients(live.networkConnected(), now);
+      clientsLost |= backup.reachesMoreClients(live.contact(), now);
       diskLost |=
           backup.aloneReachesDisk(live.diskReachable(), now)
               || (live.diskSick && backup.obstacle() == Obstacle.NONE);
@@ -121,8 +121,7 @@ final class Primary extends WithBackup {
     }
     boolean handsOver = change.kind() == PlannedChange.Kind.HAND_OVER;
     Optional<Objection> objection =
-        change.objection(
-            shared.arbiter(), backups, live.networkConnected(), live.diskReachable(), now);
+        change.objection(shared.arbiter(), backups, live.contact(), live.diskReachable(), now);
     guestRests = handsOver && objection.isEmpty();
     if (objection.isEmpty() && !handsOver) {
       retireBackups();

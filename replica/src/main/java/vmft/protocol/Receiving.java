@@ -91,7 +91,7 @@ abstract sealed class Receiving extends WithPrimary permits Following, Levelling
     return new Acknowledgement(
         follower.log.receivedEnd(),
         count,
-        follower.networkConnected(),
+        follower.contact(),
         obstacle().wireText(),
         (int) TimeUnit.NANOSECONDS.toMillis(primary.silenceLimit(now)),
         Objects.requireNonNullElse(follower.storedEnd, follower.log.receivedEnd()));

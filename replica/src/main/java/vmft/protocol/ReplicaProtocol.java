@@ -9,6 +9,7 @@ import vmft.channel.Peer;
 import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.log.Invariants;
+import vmft.packet.Contact;
 import vmft.replay.Output;
 import vmft.tas.TestAndSet.Verdict;
 
@@ -32,7 +33,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   final Shared shared;
   private final List<Action> actions = new ArrayList<>();
-  private boolean networkConnected;
+  private Contact contact = Contact.NONE;
   private boolean everConnected;
   private boolean diskReachable = true;
 
@@ -125,8 +126,13 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
 
   /** Whether this replica is connected to the clients' network. */
   public final void onNetwork(boolean connected) {
-    networkConnected = connected;
-    everConnected |= connected;
+    onNetwork(Contact.of(connected));
+  }
+
+  /** How well this replica reaches the clients' network. */
+  public final void onNetwork(Contact current) {
+    contact = current;
+    everConnected |= networkConnected();
     checkInvariants();
   }
 
@@ -241,12 +247,16 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   }
 
   final boolean networkConnected() {
-    return networkConnected;
+    return contact != Contact.NONE;
+  }
+
+  final Contact contact() {
+    return contact;
   }
 
   /** Not if the machine has no network. */
   final boolean hasLostNetwork() {
-    return everConnected && !networkConnected;
+    return everConnected && !networkConnected();
   }
 
   final boolean diskReachable() {

@@ -36,11 +36,16 @@ public record Roster(
 
   /**
    * @param fit whether it could take over now
+   * @param cutOff whether it has reached the clients' network worse than the primary for seconds
    */
-  public record Entry(String replica, String host, boolean fit, Pace pace) {
+  public record Entry(String replica, String host, boolean fit, Pace pace, boolean cutOff) {
     public Entry {
       replica = Objects.requireNonNullElse(replica, "");
       host = Objects.requireNonNullElse(host, "");
+    }
+
+    public Entry(String replica, String host, boolean fit, Pace pace) {
+      this(replica, host, fit, pace, false);
     }
   }
 

@@ -223,7 +223,7 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
    */
   public final long turn(long now) {
     milestones.now = now;
-    protocol().onNetwork(ports.networkConnected());
+    protocol().onNetwork(ports.contact());
     protocol().onDisk(ports.diskReachable());
     return takeTurn(now);
   }

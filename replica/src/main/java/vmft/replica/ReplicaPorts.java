@@ -9,6 +9,7 @@ import vmft.core.ByteRange;
 import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
+import vmft.packet.Contact;
 import vmft.protocol.Action;
 import vmft.protocol.Action.AskArbiter;
 import vmft.replay.MachineSnapshot;
@@ -100,6 +101,11 @@ public interface ReplicaPorts {
 
   /** Whether frames reach the switch now; false for a machine without a network. */
   boolean networkConnected();
+
+  /** Refines {@link #networkConnected}. */
+  default Contact contact() {
+    return Contact.of(networkConnected());
+  }
 
   /** Whether this host reaches the remote disk of the machine; true for a machine without one. */
   default boolean diskReachable() {

@@ -15,6 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
@@ -33,6 +34,7 @@ import vmft.log.LogEntry.OutputKind;
 import vmft.log.LogEntry.TimerExpired;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
+import vmft.packet.Contact;
 import vmft.replay.Output;
 import vmft.tas.TestAndSet.Verdict;
 
@@ -509,6 +511,46 @@ class LiveProtocolTest {
     assertThat(primary.mayRun()).isFalse();
     passTime(4_000, slowBackup);
     assertThat(primary.state()).isEqualTo(HANDING_OVER);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "UNPROVEN, FULL, true",
+    "UNPROVEN, NO_ROUTER, true",
+    "NO_ROUTER, FULL, true",
+    "NO_HOST, FULL, true",
+    "UNPROVEN, UNKNOWN, false",
+    "UNKNOWN, FULL, false",
+    "NO_ROUTER, NO_ROUTER, false",
+    "UNPROVEN, UNPROVEN, false",
+    "NO_ROUTER, UNPROVEN, false"
+  })
+  void machineMovesOnlyToBetterContactAndNotAtOnce(Contact own, Contact ofBackup, boolean moves) {
+    pair();
+    passTime(1000, this::keepBackupAlive);
+    primary.onNetwork(own);
+    passTime(550, () -> acknowledge(ofBackup));
+    assertThat(primary.state()).isEqualTo(PRIMARY);
+    passTime(100, () -> acknowledge(ofBackup));
+    assertThat(primary.state()).isEqualTo(moves ? HANDING_OVER : PRIMARY);
+  }
+
+  @Test
+  void backupWithWorseContactIsReportedAndGetsNoMachine() {
+    pair();
+    primary.onNetwork(Contact.FULL);
+    passTime(900, () -> acknowledge(Contact.UNPROVEN));
+    assertThat(primary.roster().backups().get(0).cutOff()).isFalse();
+    assertThat(primary.handOver("why")).isEmpty();
+    passTime(2_000, () -> acknowledge(Contact.UNPROVEN));
+    assertThat(primary.roster().backups().get(0).cutOff()).isTrue();
+    assertThat(obstacles()).containsExactly("the backup does not reach the clients' network");
+    passTime(20, () -> acknowledge(Contact.FULL));
+    assertThat(primary.roster().backups().get(0).cutOff()).isFalse();
+  }
+
+  private void acknowledge(Contact contact) {
+    deliverBeat(new Acknowledgement(primary.logEnd(), count, contact, "", 0, primary.logEnd()));
   }
 
   @Test

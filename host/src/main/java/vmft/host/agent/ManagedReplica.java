@@ -221,7 +221,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     if (blueprint.sharesCard()) {
       return Network.attachToCard(
           Blueprints.config(blueprint).mac(),
-          blueprint.addresses(),
+          blueprint.lan().orElseThrow(),
           !(lifecycle.step() instanceof Join),
           input);
     }

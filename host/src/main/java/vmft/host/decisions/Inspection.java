@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import vmft.host.decisions.Health.Evidence;
 import vmft.host.decisions.Health.Gap;
 import vmft.host.decisions.Health.Kind;
@@ -22,6 +23,7 @@ import vmft.host.records.Setting;
 import vmft.host.records.StoreRecord;
 import vmft.host.records.VolumeReport;
 import vmft.nbd.NbdUri;
+import vmft.packet.Contact;
 import vmft.protocol.ReplicaState;
 import vmft.protocol.Roster;
 import vmft.replica.Durability;
@@ -287,10 +289,23 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
             .map(bridge -> "the network behind " + bridge)
             .or(() -> blueprint.get(Setting.LAN).map(it -> "the network of its address"))
             .orElseGet(() -> "its switch at " + blueprint.get(Setting.SWITCH).orElseThrow());
-    if (live.reach().filter(it -> !it.connected()).isPresent()) {
+    Contact own = live.reach().map(Reach::knownContact).orElse(Contact.UNKNOWN);
+    if (own == Contact.NONE) {
       add(Kind.NETWORK, "it does not reach %s", cable);
-    } else if (spares.stream().anyMatch(it -> !it.connected())) {
+    } else if (spares.stream().anyMatch(it -> it.knownContact().isWorseThan(own))) {
       add(Kind.SPARE_NETWORK, "the backup does not reach %s", cable);
+    } else if (own == Contact.UNPROVEN && !spares.isEmpty() && !seen.fleet().isOneComputer()) {
+      add(
+          Kind.SPARE_NETWORK,
+          "no device in %s answers %s, so clients may not reach it. Check that host's switch port",
+          cable,
+          machine.holder().host());
+    } else {
+      Stream.concat(live.reach().stream(), spares.stream())
+          .map(Reach::networkGap)
+          .filter(Objects::nonNull)
+          .distinct()
+          .forEach(it -> add(Kind.SPARE_NETWORK, "%s", it));
     }
     String cure =
         blueprint.get(Setting.PUBLISH).isPresent()

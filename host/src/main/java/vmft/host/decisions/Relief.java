@@ -16,8 +16,9 @@ import vmft.replica.ReplicaStatus;
 
 /**
  * Decides how a replica is replaced without a gap in protection: a further backup joins, and only
- * then does the old replica leave. The same replaces a slow backup. Both backups then run side by
- * side for some seconds, and the newcomer stays only if it is prompt.
+ * then does the old replica leave. The same replaces a backup that is cut off from the clients, or
+ * a slow one. Both backups then run side by side for some seconds, and the newcomer stays only if
+ * it is prompt.
  *
  * <p>A replica also leaves without a replacement in these cases: no waiting {@code up} joins a
  * machine that is not detached within 5 s; the host shuts down while the old backup could not take
@@ -186,20 +187,24 @@ public record Relief(
   }
 
   private Step byPace(boolean mayReplace) {
-    Optional<Roster.Entry> slow = find(it -> it.pace() == Roster.Pace.SLOW);
+    Optional<Roster.Entry> bad =
+        find(Roster.Entry::cutOff).or(() -> find(it -> it.pace() == Roster.Pace.SLOW));
     if (backups().size() < 2) {
-      return slow.isPresent() && mayReplace && obstacle().isEmpty() ? Plain.SEEK : Plain.PROCEED;
+      return bad.isPresent() && mayReplace && obstacle().isEmpty() ? Plain.SEEK : Plain.PROCEED;
     }
     if (!areRecorded()) {
       return Plain.WAIT;
     }
     boolean keepsBoth = machine.wantedBackups() > 1 && fleet.oldHost().isEmpty();
-    boolean otherIsBetter =
-        find(it -> it.pace() == Roster.Pace.PROMPT && !isLeaving(it)).isPresent();
-    if (slow.isPresent()
+    Predicate<Roster.Entry> isGood =
+        bad.filter(Roster.Entry::cutOff).isPresent()
+            ? Roster.Entry::fit
+            : it -> it.pace() == Roster.Pace.PROMPT;
+    boolean otherIsBetter = find(isGood.and(it -> !it.cutOff() && !isLeaving(it))).isPresent();
+    if (bad.isPresent()
         && otherIsBetter
         && (!keepsBoth || (mayReplace && obstacle(fleet, machine).isEmpty()))) {
-      return new Dismiss(slow.get());
+      return new Dismiss(bad.get());
     }
     if (keepsBoth) {
       return Plain.PROCEED;

@@ -107,13 +107,17 @@ public final class ReliefController {
     Step step = relief.whileStaying(context.cluster().self(), mayReplace);
     boolean hasBad =
         own.roster().backups().stream()
-            .anyMatch(it -> it.pace() == Roster.Pace.SLOW || fleet.hasBadLink(it.host()));
+            .anyMatch(
+                it -> it.pace() == Roster.Pace.SLOW || it.cutOff() || fleet.hasBadLink(it.host()));
     boolean removes = step instanceof Dismiss || step == Plain.DROP_BACKUP;
     if (step == Plain.SEEK && !warned) {
       warned = true;
+      Roster.Entry backup = own.roster().backups().get(0);
       context.note(
-          "The backup of %s on %s holds its clients up, so a spare is tried.",
-          name, own.roster().backups().get(0).host());
+          "The backup of %s on %s %s, so a spare is tried.",
+          name,
+          backup.host(),
+          backup.cutOff() ? "does not reach its clients" : "holds its clients up");
     }
     if (mayReplace && (relief.hasSoughtInVain() || (removes && (warned || hasBad)))) {
       restsUntil = loop.now() + (FIRST_REST.toNanos() << Math.min(attempts++, MAX_DOUBLINGS));

@@ -1,6 +1,7 @@
 package vmft.host.records;
 
 import java.util.List;
+import vmft.packet.Contact;
 import vmft.replica.Durability;
 
 /**
@@ -12,6 +13,9 @@ import vmft.replica.Durability;
  * @param store null unless the machine is durable
  * @param addressWarning what may keep clients from the machine's own address; null if nothing does
  * @param volume null without one, and if its release has no checksums
+ * @param contact how well its host reaches the network of its address or bridge; null without
+ *     those, and if its release does not say
+ * @param networkGap what keeps clients from the machine although it is connected; null if nothing
  */
 public record Reach(
     boolean connected,
@@ -19,7 +23,9 @@ public record Reach(
     String diskFault,
     Durability.Report store,
     String addressWarning,
-    VolumeReport volume) {
+    VolumeReport volume,
+    Contact contact,
+    String networkGap) {
   /**
    * @param fault why the host does not publish the ports for this replica; null if it does
    */
@@ -31,7 +37,7 @@ public record Reach(
 
   public Reach(
       boolean connected, List<Gateway> gateways, String diskFault, Durability.Report store) {
-    this(connected, gateways, diskFault, store, null, null);
+    this(connected, gateways, diskFault, store, null, null, null, null);
   }
 
   /** Without a store. */
@@ -40,7 +46,13 @@ public record Reach(
   }
 
   public Reach with(Durability.Report report) {
-    return new Reach(connected, gateways, diskFault, report, addressWarning, volume);
+    return new Reach(
+        connected, gateways, diskFault, report, addressWarning, volume, contact, networkGap);
+  }
+
+  /** The same as {@link #contact}, but never null. */
+  public Contact knownContact() {
+    return connected && contact != null ? contact : Contact.of(connected);
   }
 
   /** The hosts through which clients reach this replica. */

@@ -1,6 +1,5 @@
 package vmft.host.volume;
 
-
 /**
  * The result of one step of a scrub.
  *

@@ -6,9 +6,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import vmft.host.records.BackupRecord;
 import vmft.host.records.Fleet;
 import vmft.host.records.Holder;
@@ -16,6 +19,7 @@ import vmft.host.records.LinkRecord;
 import vmft.host.records.Reach;
 import vmft.host.records.Setting;
 import vmft.host.records.Situation;
+import vmft.packet.Contact;
 import vmft.protocol.ReplicaState;
 
 class HealthTest {
@@ -197,6 +201,43 @@ class HealthTest {
         ofOnly(pair, primary, new Reach(false, List.of(), null)),
         Health.Level.PAUSED,
         "does not reach the network behind br0");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "FULL, FULL, , PROTECTED, since",
+    "NONE, FULL, , PAUSED, it does not reach the network of its address",
+    "FULL, NONE, , NOT_PROTECTED, the backup does not reach the network of its address",
+    "UNKNOWN, NO_HOST, , PROTECTED, since",
+    "FULL, NO_HOST, , NOT_PROTECTED, the backup does not reach",
+    "FULL, UNPROVEN, , NOT_PROTECTED, the backup does not reach",
+    "FULL, NO_ROUTER, , NOT_PROTECTED, the backup does not reach",
+    "UNPROVEN, UNPROVEN, , NOT_PROTECTED, no device in the network of its address answers a",
+    "NO_ROUTER, NO_ROUTER, the router is silent, NOT_PROTECTED, : the router is silent",
+    "FULL, FULL, it does not answer, NOT_PROTECTED, : it does not answer"
+  })
+  void protectionNeedsContactWithTheClientsOnBothHosts(
+      Contact ofPrimary, Contact ofBackup, String gap, Health.Level level, String text) {
+    Situation at = Situation.protectedWith(Map.of(Setting.LAN, "192.0.2.50/24;;;1500"));
+    BiFunction<ReplicaState, Contact, Health.Sighting> seen =
+        (state, contact) ->
+            new Health.Sighting(
+                at.status(state),
+                Optional.of(
+                    new Reach(
+                        contact != Contact.NONE, null, null, null, null, null, contact, gap)));
+    Health health =
+        Health.of(
+            at.machine(),
+            new Health.Evidence(
+                at.fleet(),
+                true,
+                ALL,
+                Optional.of(seen.apply(ReplicaState.PRIMARY, ofPrimary)),
+                Map.of("b", seen.apply(ReplicaState.BACKUP, ofBackup))));
+
+    assertGap(health, level, text);
+    assertThat(health.gaps()).hasSizeLessThan(2);
   }
 
   @Test

@@ -176,6 +176,18 @@ class ReliefTest {
   }
 
   @Test
+  void backupThatIsCutOffFromClientsGivesWayToOneThatIsNot() {
+    Roster.Entry cutOff = new Roster.Entry("rb", "b", true, Pace.PROMPT, true);
+    Roster.Entry noBetter = new Roster.Entry("rc", "c", true, Pace.PROMPT, true);
+    assertThat(relief(cutOff).whileStaying("a", true)).isEqualTo(Plain.SEEK);
+
+    at.write(at.records.vacancy(at.machine())).alsoFollowedBy("c");
+    assertThat(relief(cutOff, on("c", Pace.UNCLEAR)).whileStaying("a", true))
+        .isEqualTo(new Relief.Dismiss(cutOff));
+    assertThat(relief(cutOff, noBetter).whileStaying("a", true)).isEqualTo(Plain.WAIT);
+  }
+
+  @Test
   void backupTakesOverOnlyFromAHostWhoseLinksAreAllBroken() {
     Supplier<Relief.Step> step =
         () ->

@@ -9,8 +9,8 @@ import vmft.packet.EthernetFrame;
 import vmft.packet.MacAddress;
 
 /**
- * A classic BPF program that selects a machine's frames among all that its host's card receives and
- * sends. It is a list of rules, and the first rule whose conditions hold decides.
+ * A classic BPF program that selects frames among all that a host's card receives and sends. It is
+ * a list of rules, and the first rule whose conditions hold decides.
  */
 public final class CardFilter {
   public static final int INSTRUCTION_BYTES = 8;
@@ -54,20 +54,21 @@ public final class CardFilter {
 
   private final ByteBuffer program = ByteBuffer.allocate(4096).order(ByteOrder.nativeOrder());
 
-  private CardFilter() {}
-
-  /** The kernel's array of {@code struct sock_filter}. */
-  public static byte[] of(MacAddress card, List<IpAddress> addresses) {
-    CardFilter filter = new CardFilter();
-    filter.rule(
+  private CardFilter(MacAddress card) {
+    rule(
         DROP,
         is(LOAD_WORD, VLAN_PRESENT, 1),
         new Condition(new Step(LOAD_WORD, VLAN_TAG), new Step(HAS_BITS, 0xfff)));
     // Access points and some virtual switches reflect what the card has sent.
-    filter.rule(
+    rule(
         DROP,
         has(MacAddress.BYTES, card.toBytes()),
         new Condition(new Step(LOAD_WORD, PACKET_TYPE), new Step(EQUALS, OUTGOING, false)));
+  }
+
+  /** Selects a machine's frames. Returns the kernel's array of {@code struct sock_filter}. */
+  public static byte[] of(MacAddress card, List<IpAddress> addresses) {
+    CardFilter filter = new CardFilter(card);
     for (IpAddress address : addresses) {
       if (address.isIpv6()) {
         filter.acceptIpv6(has(0, card.toBytes()), address.toBytes());
@@ -75,9 +76,27 @@ public final class CardFilter {
         filter.acceptIpv4(has(0, card.toBytes()), address.toBytes());
       }
     }
-    filter.rule(DROP);
-    byte[] bytes = new byte[filter.program.position()];
-    filter.program.get(0, bytes);
+    return filter.finish();
+  }
+
+  /** Selects all messages of ARP and neighbour discovery, in the same form. */
+  public static byte[] ofNeighbourMessages(MacAddress card) {
+    CardFilter filter = new CardFilter(card);
+    filter.rule(ACCEPT, is(LOAD_HALF, Frames.TYPE, EthernetFrame.ARP));
+    for (int type : List.of(NeighbourMessage.SOLICITATION, NeighbourMessage.ADVERTISEMENT)) {
+      filter.rule(
+          ACCEPT,
+          is(LOAD_HALF, Frames.TYPE, Frames.IPV6),
+          is(LOAD_BYTE, Frames.IPV6_NEXT_HEADER, Frames.ICMPV6),
+          is(LOAD_BYTE, Frames.IPV6_PAYLOAD, type));
+    }
+    return filter.finish();
+  }
+
+  private byte[] finish() {
+    rule(DROP);
+    byte[] bytes = new byte[program.position()];
+    program.get(0, bytes);
     return bytes;
   }
 

@@ -72,6 +72,11 @@ public record HostRoutes(List<Route> routes) {
         Math.min(Lan.USUAL_MTU, networkOf(addresses.get(0)).mtu));
   }
 
+  /** The router of a default route through an interface; that for IPv4 if there are both. */
+  public Optional<IpAddress> routerAt(String device) {
+    return routerFor(IpAddress.any(false), device).or(() -> routerFor(IpAddress.any(true), device));
+  }
+
   private Optional<IpAddress> routerFor(IpAddress address, String device) {
     return routes.stream()
         .filter(it -> it.device.equals(device) && it.to.bits() == 0 && it.to.contains(address))

@@ -4,6 +4,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** An IPv4 or IPv6 address. */
 public final class IpAddress {
@@ -49,6 +50,14 @@ public final class IpAddress {
 
   boolean bit(int index) {
     return (bytes[index / Byte.SIZE] << (index % Byte.SIZE) & 0x80) != 0;
+  }
+
+  /** The length of the prefix that this address shares with another of the same version. */
+  int commonBits(IpAddress other) {
+    return IntStream.range(0, bits())
+        .filter(it -> bit(it) != other.bit(it))
+        .findFirst()
+        .orElse(bits());
   }
 
   /** Whether the address names one host, and the same one everywhere in a network. */

@@ -12,8 +12,8 @@ import vmft.packet.MacAddress;
  *
  * @param mac where the sender is
  * @param sender unspecified in a question that probes whether an address is free
- * @param peer whom a question seeks, or who gets an answer
- * @param signature empty unless a replica has sent the message
+ * @param peer whom a question seeks, or who gets an answer. A question for its sender goes to all
+ * @param signature empty unless vmft has sent the message
  */
 record NeighbourMessage(
     Kind kind, MacAddress mac, IpAddress sender, IpAddress peer, Optional<Signature> signature) {
@@ -102,7 +102,7 @@ record NeighbourMessage(
 
   private byte[] toDiscovery(MacAddress to) {
     boolean asks = kind == Kind.QUESTION;
-    IpAddress group = asks ? peer.solicitedNode() : ALL_NODES;
+    IpAddress group = asks && !peer.equals(sender) ? peer.solicitedNode() : ALL_NODES;
     ByteBuffer out = ByteBuffer.allocate(ND_END + SIGNATURE_BYTES + 8);
     if (to.isMulticast()) {
       out.putShort((short) 0x3333).put(group.toBytes(), 12, 4);

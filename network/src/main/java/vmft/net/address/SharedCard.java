@@ -1,6 +1,7 @@
 package vmft.net.address;
 
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,7 +31,16 @@ public final class SharedCard {
   /** A new term is announced for so long, even if the guest is silent. */
   private static final long NEW_TERM_MILLIS = 3000;
 
-  /** Long enough to hear the next announcement of a successor. */
+  /** Claims that a host may send in a second. With its other messages, that stays below 15. */
+  private static final int MAX_CLAIMS = 8;
+
+  /** The part of them for claims that can wait. */
+  private static final int MAX_ROUTINE_CLAIMS = 3;
+
+  /** Longest wait for room. Replicas of release 1.1.0 may take all of it. */
+  public static final long ROOM_TIMEOUT_MILLIS = 10_000;
+
+  /** Long enough to hear a successor's announcement, or its answer to a {@link #probe}. */
   private static final long YIELD_MILLIS = 2500;
 
   /** Two defenders of one address must not flood the network. */
@@ -55,6 +65,25 @@ public final class SharedCard {
 
     /** Tells the host that an address is at its own card. */
     void directHostTo(IpAddress address);
+
+    /** What all replicas at this card have sent; see {@link Neighbours}. */
+    Load load();
+  }
+
+  /**
+   * The share of a host's ARP that its machines cause.
+   *
+   * @param claims announcements and probes in the last second
+   * @param machines how many have announced their addresses lately
+   */
+  public record Load(int claims, int machines) {
+    public boolean leavesRoom() {
+      return claims < MAX_CLAIMS;
+    }
+
+    public boolean leavesRoomForRoutine() {
+      return claims < MAX_ROUTINE_CLAIMS;
+    }
   }
 
   /** The addresses that the card has in the host. */
@@ -73,10 +102,19 @@ public final class SharedCard {
   /** 0 until the replica is live. */
   private long term;
 
+  /** Whether clients may not know where the machine is, and since when. */
+  private boolean mustAnnounce;
+
+  private long mustAnnounceSince;
+
+  /** The sender of the last packet for the guest. */
+  private IpAddress client;
+
   private Rival rival;
   private long tickedAt;
   private long termAt = NEVER;
   private long announcedAt = NEVER;
+  private long refreshedAt = NEVER;
   private long defendedAt = NEVER;
   private long pausedAt = NEVER;
   private long deposedAt = NEVER;
@@ -98,7 +136,7 @@ public final class SharedCard {
     tickedAt = now;
     pausedAt = NEVER;
     deposedAt = NEVER;
-    announce(now);
+    announceSoon(now);
   }
 
   public synchronized boolean isLive() {
@@ -109,7 +147,7 @@ public final class SharedCard {
     boolean changed = !current.equals(host);
     host = current;
     if (changed) {
-      announce(now);
+      announceSoon(now);
     }
   }
 
@@ -117,9 +155,16 @@ public final class SharedCard {
   public synchronized void onTick(long now) {
     pausedAt = hasMissedTicks(now) ? now : pausedAt;
     tickedAt = now;
-    if (now - termAt < NEW_TERM_MILLIS) {
+    if (mustAnnounce) {
+      announceSoon(now);
+    } else if (now - termAt < NEW_TERM_MILLIS && wires.load().leavesRoomForRoutine()) {
       announce(now);
     }
+  }
+
+  /** Whether this replica may have a successor, which a {@link #probe} would find. */
+  public synchronized boolean suspectsSuccessor(long now) {
+    return isLive() && !mayClaim(now);
   }
 
   private boolean hasMissedTicks(long now) {
@@ -144,8 +189,8 @@ public final class SharedCard {
     if (!maySend(now) || !Frames.isIp(frame) || !addresses.contains(Frames.source(frame))) {
       return false;
     }
-    if (now - announcedAt > 2 * ANNOUNCE_MILLIS) {
-      announce(now);
+    if (now - refreshedAt > 2 * ANNOUNCE_MILLIS) {
+      refresh(now);
     }
     IpAddress destination = Frames.destination(frame);
     if (host.addresses.contains(destination)) {
@@ -160,7 +205,7 @@ public final class SharedCard {
     IpAddress peer = message.peer();
     boolean forHost = host.addresses.contains(peer);
     if (message.kind() == Kind.ANNOUNCEMENT) {
-      announce(now);
+      refresh(now);
     } else if (message.kind() == Kind.QUESTION && forHost) {
       wires.toGuest(
           new NeighbourMessage(
@@ -185,9 +230,36 @@ public final class SharedCard {
     return true;
   }
 
+  /** Announces the addresses now, or at the first tick at which the host has room for that. */
+  private void announceSoon(long now) {
+    mustAnnounceSince = mustAnnounce ? mustAnnounceSince : now;
+    mustAnnounce = mayClaim(now);
+    if (mustAnnounce
+        && (wires.load().leavesRoom() || now - mustAnnounceSince >= ROOM_TIMEOUT_MILLIS)) {
+      announce(now);
+    }
+  }
+
+  /** Repeats the announcement. The machines of a host take turns, one a second. */
+  private void refresh(long now) {
+    if (!mayClaim(now)) {
+      return;
+    }
+    refreshedAt = now;
+    Load load = wires.load();
+    long interval = load.machines * ANNOUNCE_MILLIS - ANNOUNCE_MILLIS / 2;
+    if (now - announcedAt >= interval && load.leavesRoomForRoutine()) {
+      announce(now);
+    } else {
+      addresses.forEach(wires::directHostTo);
+    }
+  }
+
   private void announce(long now) {
     if (mayClaim(now)) {
+      mustAnnounce = false;
       announcedAt = now;
+      refreshedAt = now;
       for (IpAddress address : addresses) {
         send(Kind.ANNOUNCEMENT, address, address, MacAddress.BROADCAST);
         wires.directHostTo(address);
@@ -210,8 +282,14 @@ public final class SharedCard {
       if (!EthernetFrame.destinationOf(frame).isMulticast()) {
         System.arraycopy(guest.toBytes(), 0, frame, 0, MacAddress.BYTES);
       }
+      client = message == null ? Frames.source(frame) : client;
       wires.toGuest(frame);
     }
+  }
+
+  /** The sender of the last packet for the guest. */
+  public synchronized Optional<IpAddress> client() {
+    return Optional.ofNullable(client);
   }
 
   /** Other machines repeat their announcements, and each would wake the guest. */
@@ -237,7 +315,7 @@ public final class SharedCard {
     }
     if (now - defendedAt >= DEFEND_MILLIS && mayClaim(now)) {
       defendedAt = now;
-      announce(now);
+      announceSoon(now);
     }
   }
 
@@ -247,7 +325,7 @@ public final class SharedCard {
       IpAddress asker =
           host.addresses.stream()
               .filter(it -> it.isIpv6() == address.isIpv6())
-              .findFirst()
+              .max(Comparator.comparingInt(address::commonBits))
               .orElse(IpAddress.any(address.isIpv6()));
       send(Kind.QUESTION, asker, address, MacAddress.BROADCAST);
     }

@@ -13,14 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
 import vmft.core.Term;
+import vmft.net.address.AddressWatch;
 import vmft.net.address.IpAddress;
+import vmft.net.address.Lan;
 import vmft.net.address.Refusals;
 import vmft.net.address.SharedCard;
-import vmft.packet.FrameSink;
+import vmft.packet.Contact;
 import vmft.packet.MacAddress;
 
 /** A replica's cable to the network of its host, through a {@link SharedCard}. Thread-safe. */
-public final class AddressPort implements FrameSink, AutoCloseable {
+public final class AddressPort implements HostPort, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger("vmft.network");
   private static final int PROBES = 3;
   private static final long PROBE_MILLIS = 60;
@@ -30,6 +32,7 @@ public final class AddressPort implements FrameSink, AutoCloseable {
 
   private final List<IpAddress> addresses;
   private final SharedCard shared;
+  private final NeighbourCheck neighbours;
   private final List<FirewallCheck> firewalls;
   private final List<Thread> threads = new ArrayList<>();
 
@@ -40,16 +43,19 @@ public final class AddressPort implements FrameSink, AutoCloseable {
   private volatile Optional<String> fault = Optional.empty();
   private boolean closed;
 
-  // Confined to the thread that watches
-  private NeighbourCheck neighbours;
-  private boolean neighboursHaveAnswered;
-
-  private AddressPort(MacAddress guest, List<IpAddress> addresses, Consumer<byte[]> frames) {
-    this.addresses = addresses;
+  private AddressPort(MacAddress guest, Lan lan, Consumer<byte[]> frames) {
+    addresses = lan.addresses();
+    neighbours = new NeighbourCheck(lan);
     NetworkDevice card = findCard();
     shared = new SharedCard(guest, addresses, hostAt(card), new Wires(frames), now());
-    firewalls = addresses.stream().map(it -> new FirewallCheck(shared, it)).toList();
-    plugInto(card);
+    firewalls = addresses.stream().map(FirewallCheck::new).toList();
+    try {
+      var unused = neighbours.listenAt(card); // the first announcement needs the host's load
+      plugInto(card);
+    } catch (LastErrorException e) {
+      neighbours.close();
+      throw e;
+    }
   }
 
   /**
@@ -59,13 +65,13 @@ public final class AddressPort implements FrameSink, AutoCloseable {
    * @param frames receives the guest's frames, on any thread; must neither block nor close
    * @throws IOException if that is impossible; one line for the user
    */
-  public static AddressPort open(
-      MacAddress guest, List<IpAddress> addresses, Consumer<byte[]> frames) throws IOException {
+  public static AddressPort open(MacAddress guest, Lan lan, Consumer<byte[]> frames)
+      throws IOException {
     if (!HostNetwork.mayShareCard()) {
       throw new IOException("--address: vmft " + Refusals.LACKS_RIGHTS);
     }
     try {
-      AddressPort port = new AddressPort(guest, addresses, frames);
+      AddressPort port = new AddressPort(guest, lan, frames);
       port.threads.add(Daemon.start("address-watch", port::watch));
       port.threads.add(Daemon.start("address-tick", port::tickAndTeach));
       port.firewalls.forEach(it -> port.threads.add(Daemon.start("address-ping", it)));
@@ -75,7 +81,7 @@ public final class AddressPort implements FrameSink, AutoCloseable {
     }
   }
 
-  private static long now() {
+  static long now() {
     return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
   }
 
@@ -93,7 +99,6 @@ public final class AddressPort implements FrameSink, AutoCloseable {
     }
     CardSockets old = sockets;
     sockets = new CardSockets(card, addresses);
-    neighbours = new NeighbourCheck(card);
     if (old != null) {
       old.close();
     }
@@ -102,8 +107,12 @@ public final class AddressPort implements FrameSink, AutoCloseable {
 
   /** Asks the network for a moment. Returns one line if another device has an address. */
   public Optional<String> probe() throws InterruptedException {
-    for (int i = 0; i < PROBES; i++) {
-      shared.probe();
+    long deadline = now() + SharedCard.ROOM_TIMEOUT_MILLIS;
+    for (int sent = 0; sent < PROBES; ) {
+      if (neighbours.load().leavesRoom() || now() >= deadline) {
+        shared.probe();
+        sent++;
+      }
       Thread.sleep(PROBE_MILLIS);
     }
     return rival();
@@ -128,10 +137,26 @@ public final class AddressPort implements FrameSink, AutoCloseable {
     return fault.isEmpty();
   }
 
-  /** What keeps clients from the machine, or may do so; one line. */
+  @Override
+  public Contact contact() {
+    return isConnected() ? neighbours.finding().contact() : Contact.NONE;
+  }
+
+  @Override
+  public Optional<String> gap() {
+    if (!shared.isLive() && firewalls.stream().allMatch(it -> it.watch.isSilent())) {
+      return Optional.of(
+          "%s does not answer the backup's host, so clients may not reach it either. Check the guest's network, and the filters of the primary's switch port"
+              .formatted(addresses.get(0)));
+    }
+    return neighbours.finding().gap();
+  }
+
+  @Override
   public Optional<String> warning() {
     return fault
         .or(this::rival)
+        .or(() -> neighbours.finding().warning())
         .or(() -> firewalls.stream().flatMap(it -> it.warning().stream()).findFirst());
   }
 
@@ -140,6 +165,9 @@ public final class AddressPort implements FrameSink, AutoCloseable {
     while (true) {
       if (now() >= tickAt) {
         shared.onTick(now());
+        if (shared.suspectsSuccessor(now()) && neighbours.load().leavesRoom()) {
+          shared.probe();
+        }
         tickAt = now() + SharedCard.TICK_MILLIS;
       }
       try {
@@ -174,7 +202,7 @@ public final class AddressPort implements FrameSink, AutoCloseable {
   }
 
   /** Follows changes of the host's network. Returns why clients cannot reach the card. */
-  private Optional<String> check() {
+  private Optional<String> check() throws InterruptedException {
     try {
       if (sockets.isStale()) {
         plugInto(findCard());
@@ -189,10 +217,7 @@ public final class AddressPort implements FrameSink, AutoCloseable {
         return fault;
       }
       shared.onHost(host, now());
-      // A router that has never answered says nothing about the clients.
-      Optional<String> silence = neighbours.obstacle();
-      neighboursHaveAnswered |= silence.isEmpty();
-      return silence.filter(it -> neighboursHaveAnswered);
+      return neighbours.check(card, shared.client()).obstacle();
     } catch (IllegalArgumentException | LastErrorException e) {
       return Optional.of("the host has no interface in the network of " + addresses.get(0));
     }
@@ -202,6 +227,7 @@ public final class AddressPort implements FrameSink, AutoCloseable {
   public synchronized void close() {
     closed = true;
     sockets.close();
+    neighbours.close();
     threads.forEach(Thread::interrupt);
   }
 
@@ -231,33 +257,29 @@ public final class AddressPort implements FrameSink, AutoCloseable {
     public void directHostTo(IpAddress address) {
       var unused = lessons.offer(address);
     }
+
+    @Override
+    public SharedCard.Load load() {
+      return neighbours.load();
+    }
   }
 
-  /**
-   * Pings a machine from the host of its backup, which reaches it as a client does. The result is
-   * only a warning, because a firewall may drop pings and nothing else.
-   */
-  private static final class FirewallCheck implements Runnable {
-    private static final int PING_MILLIS = 1000;
-    private static final long PAUSE_MILLIS = 10_000;
+  /** Carries out the steps of an {@link AddressWatch} while the replica is a backup. */
+  private final class FirewallCheck implements Runnable {
+    private static final int ANSWER_TIMEOUT_MILLIS = 1000;
 
-    /** Lost pings until the warning, if the guest answers its neighbours meanwhile. */
-    private static final int MAX_LOST = 4;
+    /** Interval between two looks for the answer to a question. */
+    private static final int POLL_MILLIS = 100;
 
-    /** The same otherwise. The guest may still be booting. */
-    private static final int MAX_LOST_IN_SILENCE = 120;
-
-    private final SharedCard card;
+    final AddressWatch watch = new AddressWatch();
     private final IpAddress address;
-    private volatile boolean blocked;
 
-    FirewallCheck(SharedCard card, IpAddress address) {
-      this.card = card;
+    FirewallCheck(IpAddress address) {
       this.address = address;
     }
 
     Optional<String> warning() {
-      return blocked && !card.isLive()
+      return watch.losesPings() && !shared.isLive()
           ? Optional.of(
               "%s does not answer pings from the backup's host; allow that address in the firewalls between the hosts, and in their provider's filter against spoofing"
                   .formatted(address))
@@ -267,26 +289,30 @@ public final class AddressPort implements FrameSink, AutoCloseable {
     /** Ends when the replica is live, or the thread is interrupted. */
     @Override
     public void run() {
-      int lost = 0;
-      int answered = 0;
       try {
-        while (!card.isLive()) {
-          long began = System.nanoTime();
-          if (HostNetwork.answersPing(address, PING_MILLIS)) {
-            lost = 0;
-            answered = 0;
+        while (!shared.isLive()) {
+          if (watch.pingIsNext()) {
+            Thread.sleep(watch.onPing(HostNetwork.answersPing(address, ANSWER_TIMEOUT_MILLIS)));
+          } else if (neighbours.load().leavesRoomForRoutine()) {
+            watch.onQuestion(isAnswered());
           } else {
-            lost++;
-            answered += card.takeAnswer(address) ? 1 : 0;
-            card.probe();
+            Thread.sleep(SharedCard.TICK_MILLIS);
           }
-          blocked = answered >= MAX_LOST || lost >= MAX_LOST_IN_SILENCE;
-          long took = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
-          Thread.sleep(lost == 0 ? PAUSE_MILLIS : Math.max(1, PING_MILLIS - took));
         }
       } catch (InterruptedException e) {
         // closed
       }
+    }
+
+    private boolean isAnswered() throws InterruptedException {
+      shared.probe();
+      for (int waited = 0; waited < ANSWER_TIMEOUT_MILLIS; waited += POLL_MILLIS) {
+        Thread.sleep(POLL_MILLIS);
+        if (shared.takeAnswer(address)) {
+          return true;
+        }
+      }
+      return false;
     }
   }
 }

@@ -5,6 +5,9 @@ import com.sun.jna.Memory;
 import com.sun.jna.Pointer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import vmft.packet.MacAddress;
 
 /** A bridge of this host. Methods throw {@link LastErrorException} like {@link NetworkDevice}. */
 record Bridge(NetworkDevice device) {
@@ -52,6 +55,18 @@ record Bridge(NetworkDevice device) {
       }
     }
     return ports;
+  }
+
+  /** The guests and containers of this host that are connected to the bridge. */
+  Set<MacAddress> devicesInside() {
+    List<Port> ports = ports();
+    List<Port> uplinks = uplinks(ports);
+    Set<Integer> inner =
+        ports.stream()
+            .filter(it -> !uplinks.isEmpty() && !uplinks.contains(it))
+            .map(it -> it.device.index())
+            .collect(Collectors.toSet());
+    return inner.isEmpty() ? Set.of() : HostNetwork.devicesAt(inner);
   }
 
   private void ask(long question, Pointer answer, long argument) {

@@ -9,25 +9,27 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
+import vmft.net.address.Lan;
+import vmft.net.address.SharedCard;
 import vmft.packet.CableFault;
 import vmft.packet.CableFault.Kind;
-import vmft.packet.FrameSink;
+import vmft.packet.Contact;
 
 /**
  * A replica's cable to a bridge of its own host, through a TAP interface. The port sends nothing by
  * itself. So the network learns the machine's address only from the live replica, and a backup is
  * silent. Thread-safe.
  */
-public final class BridgePort implements FrameSink, AutoCloseable {
+public final class BridgePort implements HostPort, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger("vmft.network");
-  private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(SharedCard.TICK_MILLIS);
 
   /** A new port needs a moment, and so does a restarted switch. */
   private static final int CHECKS_UNTIL_REPORT = 4;
 
   private final Bridge bridge;
   private final TapDevice tap;
-  private final NeighbourCheck neighbours;
+  private final NeighbourCheck neighbours = new NeighbourCheck(Lan.of(""));
   private final Thread watch;
   private volatile Optional<CableFault> fault;
 
@@ -35,7 +37,6 @@ public final class BridgePort implements FrameSink, AutoCloseable {
     this.bridge = bridge;
     this.tap = tap;
     fault = notForwarding(); // until the first check
-    neighbours = new NeighbourCheck(bridge.device());
     watch = Daemon.unstarted("bridge-" + bridge.name(), this::watch);
   }
 
@@ -111,6 +112,21 @@ public final class BridgePort implements FrameSink, AutoCloseable {
     return fault.isEmpty();
   }
 
+  @Override
+  public Contact contact() {
+    return isConnected() ? neighbours.finding().contact() : Contact.NONE;
+  }
+
+  @Override
+  public Optional<String> gap() {
+    return neighbours.finding().gap();
+  }
+
+  @Override
+  public Optional<String> warning() {
+    return neighbours.finding().warning();
+  }
+
   /** What keeps frames from the other end now; empty if nothing is known to. */
   public Optional<CableFault> fault() {
     return fault;
@@ -139,7 +155,7 @@ public final class BridgePort implements FrameSink, AutoCloseable {
   }
 
   /** Puts the port back if necessary. Returns why clients cannot reach it; empty if they can. */
-  private Optional<CableFault> check() {
+  private Optional<CableFault> check() throws InterruptedException {
     try {
       if (!bridge.exists()) {
         return faultOf(Kind.NO_BRIDGE, "it does not exist");
@@ -152,7 +168,10 @@ public final class BridgePort implements FrameSink, AutoCloseable {
         return notForwarding();
       }
       return Bridge.uplinks(ports).stream().anyMatch(Bridge.Port::forwards)
-          ? neighbours.obstacle().flatMap(reason -> faultOf(Kind.NETWORK_SILENT, reason))
+          ? neighbours
+              .check(bridge.device(), Optional.empty())
+              .obstacle()
+              .flatMap(reason -> faultOf(Kind.NETWORK_SILENT, reason))
           : faultOf(Kind.NO_UPLINK, "no cable is connected");
     } catch (LastErrorException e) { // an interface was removed meanwhile
       return faultOf(Kind.NO_BRIDGE, e.getMessage());
@@ -190,6 +209,7 @@ public final class BridgePort implements FrameSink, AutoCloseable {
   @Override
   public void close() {
     watch.interrupt();
+    neighbours.close();
     tap.close();
   }
 }

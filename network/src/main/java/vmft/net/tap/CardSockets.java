@@ -55,7 +55,8 @@ final class CardSockets implements AutoCloseable {
     try {
       packets = open(Linux.AF_PACKET, 0);
       addresses.forEach(this::openTowardsHost);
-      listenFor(addresses);
+      set(packets, SOL_PACKET, PACKET_VNET_HDR, number(1));
+      listen(packets, index, CardFilter.of(mac, addresses));
     } catch (LastErrorException e) {
       close();
       throw e;
@@ -92,8 +93,8 @@ final class CardSockets implements AutoCloseable {
     }
   }
 
-  private void listenFor(List<IpAddress> addresses) {
-    byte[] filter = CardFilter.of(mac, addresses);
+  /** Lets a packet socket receive the frames that pass a {@link CardFilter}, in both directions. */
+  static void listen(int packets, int index, byte[] filter) {
     try (Memory instructions = new Memory(filter.length)) {
       instructions.write(0, filter, 0, filter.length);
       byte[] program = new byte[16]; // struct sock_fprog
@@ -102,7 +103,6 @@ final class CardSockets implements AutoCloseable {
           .putLong(8, Pointer.nativeValue(instructions));
       set(packets, SOL_SOCKET, SO_ATTACH_FILTER, program);
     }
-    set(packets, SOL_PACKET, PACKET_VNET_HDR, number(1));
     enlarge(packets, SO_RCVBUFFORCE, SO_RCVBUF);
     Linux.bindToCard(packets, index, ETH_P_ALL);
   }

@@ -6,6 +6,7 @@ import com.sun.jna.LastErrorException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -31,6 +32,7 @@ public final class HostNetwork {
 
   // Attributes
   private static final int ADDRESS = 1;
+  private static final int LOCAL_ADDRESS = 2;
   private static final int MAC = 2;
   private static final int DEVICE = 4;
   private static final int ROUTER = 5;
@@ -102,10 +104,14 @@ public final class HostNetwork {
   private static Optional<MacAddress> neighbour(IpAddress address) {
     return dump(GET_NEIGHBOURS, NEIGHBOUR_BYTES)
         .filter(it -> ip(it, NEIGHBOUR_BYTES, ADDRESS).equals(Optional.of(address)))
-        .flatMap(it -> Netlink.find(it, NEIGHBOUR_BYTES, MAC).stream())
-        .filter(it -> it.length == MacAddress.BYTES)
-        .map(MacAddress::of)
+        .flatMap(it -> macIn(it).stream())
         .findFirst();
+  }
+
+  private static Optional<MacAddress> macIn(byte[] neighbour) {
+    return Netlink.find(neighbour, NEIGHBOUR_BYTES, MAC)
+        .filter(it -> it.length == MacAddress.BYTES)
+        .map(MacAddress::of);
   }
 
   /** Makes an ordinary entry in the neighbour table. It expires, and announcements replace it. */
@@ -127,11 +133,52 @@ public final class HostNetwork {
   }
 
   static Set<IpAddress> addressesOf(NetworkDevice card) {
+    return allSubnetsOf(card).map(Subnet::address).collect(Collectors.toSet());
+  }
+
+  /** A card's addresses, without link-local ones. The neighbours of a guest's come first. */
+  static List<Subnet> subnetsOf(NetworkDevice card, List<IpAddress> ofGuest) {
+    return allSubnetsOf(card)
+        .filter(it -> it.address().isUnicast())
+        .sorted(
+            Comparator.comparing((Subnet it) -> ofGuest.stream().noneMatch(it::contains))
+                .thenComparing(it -> it.address().isIpv6()))
+        .toList();
+  }
+
+  private static Stream<Subnet> allSubnetsOf(NetworkDevice card) {
     int index = card.index();
     return dump(GET_ADDRESSES, ADDRESS_BYTES)
         .filter(it -> Linux.struct(it).getInt(4) == index)
-        .flatMap(it -> ip(it, ADDRESS_BYTES, ADDRESS).stream())
-        .collect(Collectors.toSet());
+        .flatMap(
+            entry ->
+                ip(entry, ADDRESS_BYTES, LOCAL_ADDRESS)
+                    .or(() -> ip(entry, ADDRESS_BYTES, ADDRESS))
+                    .map(it -> new Subnet(it, entry[1] & 0xff))
+                    .stream());
+  }
+
+  /** The other devices that the kernel has found behind a card. */
+  static List<IpAddress> neighboursAt(NetworkDevice card) {
+    int index = card.index();
+    MacAddress own = card.macAddress();
+    return dump(GET_NEIGHBOURS, NEIGHBOUR_BYTES)
+        .filter(it -> Linux.struct(it).getInt(4) == index)
+        .filter(it -> macIn(it).filter(mac -> !mac.equals(own) && !mac.isMulticast()).isPresent())
+        .flatMap(it -> ip(it, NEIGHBOUR_BYTES, ADDRESS).stream())
+        .toList();
+  }
+
+  /** The devices that bridges have seen at the ports with these indices. */
+  static Set<MacAddress> devicesAt(Set<Integer> ports) {
+    byte[] header = new byte[NEIGHBOUR_BYTES];
+    header[0] = Linux.AF_BRIDGE;
+    try (Netlink kernel = new Netlink(Netlink.ROUTE)) {
+      return kernel.ask(Netlink.message(GET_NEIGHBOURS, Netlink.DUMP, header)).stream()
+          .filter(it -> ports.contains(Linux.struct(it).getInt(4)))
+          .flatMap(it -> macIn(it).stream())
+          .collect(Collectors.toSet());
+    }
   }
 
   static HostRoutes routes() {

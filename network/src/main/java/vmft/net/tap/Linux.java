@@ -14,6 +14,7 @@ final class Linux {
   static final int O_NONBLOCK = 0x800;
   static final int O_CLOEXEC = 0x80000;
   static final int AF_INET = 2;
+  static final int AF_BRIDGE = 7;
   static final int AF_INET6 = 10;
   static final int AF_NETLINK = 16;
   static final int AF_PACKET = 17;
@@ -82,6 +83,11 @@ final class Linux {
 
   static int familyOf(IpAddress address) {
     return address.isIpv6() ? AF_INET6 : AF_INET;
+  }
+
+  /** A packet socket that does not block. It receives nothing before {@link #bindToCard}. */
+  static int packetSocket() {
+    return socket(AF_PACKET, SOCK_RAW | O_NONBLOCK | O_CLOEXEC, /* protocol= */ 0);
   }
 
   /** Lets a packet socket receive the frames of one EtherType at an interface. */

@@ -49,6 +49,11 @@ class SharedCardTest {
 
     @Override
     public void directHostTo(IpAddress address) {}
+
+    @Override
+    public SharedCard.Load load() {
+      return new SharedCard.Load(0, 1);
+    }
   }
 
   @Test

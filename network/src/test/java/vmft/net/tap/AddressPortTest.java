@@ -14,8 +14,10 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -29,6 +31,7 @@ import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Lan;
+import vmft.packet.Contact;
 import vmft.packet.MacAddress;
 
 /** Hosts, client and guests are network stacks of this kernel. */
@@ -77,8 +80,7 @@ class AddressPortTest {
           };
       port.set(
           host.call(
-              () ->
-                  AddressPort.open(mac, List.of(ip(IPV4 + number), ip(IPV6 + number)), whileLive)));
+              () -> AddressPort.open(mac, Lan.of(IPV4 + number + " " + IPV6 + number), whileLive)));
       return keep(port.get());
     }
 
@@ -183,6 +185,40 @@ class AddressPortTest {
   }
 
   @Test
+  void spareTellsTheBackupFromAPrimaryWhosePortIsBlocked() throws Exception {
+    NetworkNamespace spare = keep(NetworkNamespace.create());
+    plugIn(spare, 3);
+    Guest guest = new Guest(50).runOn(a, 1);
+    AddressPort backup = guest.replicaOn(b);
+    await(() -> guest.live.contact() == Contact.FULL && backup.contact() == Contact.FULL);
+
+    sh(client, "ip link set to1 nomaster"); // the client's kernel still answers there
+    await(() -> guest.live.contact().isWorseThan(Contact.FULL));
+    await(() -> backup.contact().isWorseThan(Contact.FULL));
+    List<Greeter.Network> networks =
+        List.of(
+            new Greeter.Network(Optional.of("br9"), List.of()),
+            new Greeter.Network(Optional.empty(), List.of(ip("198.51.100.1"))),
+            new Greeter.Network(Optional.empty(), List.of(ip(IPV4 + 50))));
+    spare.call(Executors.callable(() -> new Greeter().greet(networks)));
+    await(() -> backup.contact() == Contact.FULL);
+    assertThat(guest.live.contact()).isLessThan(Contact.NO_ROUTER);
+  }
+
+  @Test
+  void silentRouterIsNamedAndCutsNobodyOff() throws Exception {
+    sh(client, "ip address add 192.0.2.254/24 dev eth0");
+    sh(a, "ip route add default via 192.0.2.254");
+    Guest guest = new Guest(50).runOn(a, 1);
+    await(() -> guest.live.contact() == Contact.FULL);
+
+    sh(client, "ip address delete 192.0.2.254/24 dev eth0");
+    await(() -> guest.live.contact() != Contact.FULL);
+    assertThat(guest.live.contact()).isEqualTo(Contact.NO_HOST);
+    assertThat(guest.live.gap().orElseThrow()).startsWith("the router 192.0.2.254 is silent");
+  }
+
+  @Test
   void findsTheDeviceThatHasAnAddress() throws Exception {
     sh(client, "echo 1 >/proc/sys/net/ipv4/icmp_echo_ignore_all");
     AddressPort port = new Guest(9).replicaOn(a);
@@ -223,9 +259,7 @@ class AddressPortTest {
     assertThatThrownBy(
             () ->
                 a.call(
-                    () ->
-                        AddressPort.open(
-                            MacAddress.ZERO, List.of(ip("198.51.100.1")), frame -> {})))
+                    () -> AddressPort.open(MacAddress.ZERO, Lan.of("198.51.100.1"), frame -> {})))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("choose a free address in 192.0.2.0/24 or 2001:db8::/64");
   }

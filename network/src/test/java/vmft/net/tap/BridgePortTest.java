@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import vmft.net.host.HostStack;
 import vmft.packet.CableFault;
+import vmft.packet.Contact;
 import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
 
@@ -132,6 +133,16 @@ class BridgePortTest {
     stays(true);
     forwardToHost(false);
     awaitConnected(false);
+  }
+
+  @Test
+  void guestAtTheBridgeDoesNotHideACutBeyondIt() throws Exception {
+    ip(host, "route add default via 10.0.2.1");
+    open();
+    assertThat(guest.ping(Ipv4Address.parse("10.0.2.2"), DEADLINE)).isPresent();
+    await("contact", () -> port.contact() == Contact.FULL);
+    forwardToHost(false);
+    awaitFault(CableFault.Kind.NETWORK_SILENT);
   }
 
   @Test

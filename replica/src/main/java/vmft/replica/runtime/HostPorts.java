@@ -14,6 +14,7 @@ import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
+import vmft.packet.Contact;
 import vmft.protocol.Action;
 import vmft.protocol.Action.AskArbiter;
 import vmft.replay.MachineSnapshot;
@@ -185,6 +186,11 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   @Override
   public boolean networkConnected() {
     return world.uplink().isConnected();
+  }
+
+  @Override
+  public Contact contact() {
+    return world.uplink().contact();
   }
 
   @Override
