@@ -29,6 +29,7 @@ public final class CardFilter {
   private static final int VLAN_TAG = -0x1000 + 44;
   private static final int VLAN_PRESENT = -0x1000 + 48;
 
+  private static final int FOR_HOST = 0;
   private static final int OUTGOING = 4;
   private static final int ACCEPT = Integer.MAX_VALUE;
   private static final int DROP = 0;
@@ -69,11 +70,13 @@ public final class CardFilter {
   /** Selects a machine's frames. Returns the kernel's array of {@code struct sock_filter}. */
   public static byte[] of(MacAddress card, List<IpAddress> addresses) {
     CardFilter filter = new CardFilter(card);
+    // A bond in mode balance-alb also receives at the addresses of its other ports.
+    List<Condition> toCard = List.of(has(0, card.toBytes()), is(LOAD_WORD, PACKET_TYPE, FOR_HOST));
     for (IpAddress address : addresses) {
       if (address.isIpv6()) {
-        filter.acceptIpv6(has(0, card.toBytes()), address.toBytes());
+        filter.acceptIpv6(toCard, address.toBytes());
       } else {
-        filter.acceptIpv4(has(0, card.toBytes()), address.toBytes());
+        filter.acceptIpv4(toCard, address.toBytes());
       }
     }
     return filter.finish();
@@ -100,7 +103,7 @@ public final class CardFilter {
     return bytes;
   }
 
-  private void acceptIpv4(Condition toCard, byte[] address) {
+  private void acceptIpv4(List<Condition> toCard, byte[] address) {
     Condition arp = is(LOAD_HALF, Frames.TYPE, EthernetFrame.ARP);
     Condition announces =
         new Condition(
@@ -108,22 +111,19 @@ public final class CardFilter {
             new Step(COPY_TO_X, 0),
             new Step(LOAD_WORD, NeighbourMessage.ARP_TARGET),
             new Step(EQUALS_X, 0));
-    rule(
-        ACCEPT,
-        is(LOAD_HALF, Frames.TYPE, EthernetFrame.IPV4),
-        has(Frames.IPV4_DESTINATION, address),
-        toCard);
+    Condition ipv4 = is(LOAD_HALF, Frames.TYPE, EthernetFrame.IPV4);
+    toCard.forEach(it -> rule(ACCEPT, ipv4, has(Frames.IPV4_DESTINATION, address), it));
     rule(ACCEPT, arp, has(NeighbourMessage.ARP_TARGET, address));
     rule(ACCEPT, arp, has(NeighbourMessage.ARP_SENDER, address));
     rule(ACCEPT, arp, announces);
   }
 
-  private void acceptIpv6(Condition toCard, byte[] address) {
+  private void acceptIpv6(List<Condition> toCard, byte[] address) {
     Condition ipv6 = is(LOAD_HALF, Frames.TYPE, Frames.IPV6);
     Condition icmp = is(LOAD_BYTE, Frames.IPV6_NEXT_HEADER, Frames.ICMPV6);
     Condition solicits = is(LOAD_BYTE, Frames.IPV6_PAYLOAD, NeighbourMessage.SOLICITATION);
     Condition advertises = is(LOAD_BYTE, Frames.IPV6_PAYLOAD, NeighbourMessage.ADVERTISEMENT);
-    rule(ACCEPT, ipv6, has(Frames.IPV6_DESTINATION, address), toCard);
+    toCard.forEach(it -> rule(ACCEPT, ipv6, has(Frames.IPV6_DESTINATION, address), it));
     rule(ACCEPT, ipv6, icmp, solicits, has(NeighbourMessage.ND_TARGET, address));
     rule(ACCEPT, ipv6, icmp, advertises, has(NeighbourMessage.ND_TARGET, address));
     rule(ACCEPT, ipv6, icmp, advertises, is(LOAD_BYTE, Frames.IPV6_DESTINATION, 0xff));

@@ -8,24 +8,29 @@ import vmft.packet.InternetChecksum;
 import vmft.packet.TcpFrame;
 
 /**
- * Inside a host, Linux joins frames and leaves checksums unfinished. This restores the frames that
- * a cable would carry.
+ * Inside a host, Linux and cards join frames, and leave checksums unfinished. This restores the
+ * frames that a cable would carry.
  */
 public final class Offloads {
   /** The kernel's {@code struct virtio_net_hdr}. Zeros describe an ordinary frame. */
   public static final int HEADER_BYTES = 10;
 
   private static final int NEEDS_CHECKSUM = 1;
+  private static final int VERIFIED = 2;
   private static final int JOINED_UDP = 5;
   private static final int UDP = 17;
   private static final int UDP_BYTES = 8;
+
+  /** The default of TCP. It keeps huge headers from multiplying a frame. */
+  private static final int MIN_SEGMENT_BYTES = 536;
 
   private Offloads() {}
 
   /**
    * @param received a header and a frame; dropped if they do not fit together
+   * @param mtu of the guest
    */
-  public static void undo(byte[] received, Consumer<byte[]> frames) {
+  public static void undo(byte[] received, int mtu, Consumer<byte[]> frames) {
     if (received.length < HEADER_BYTES) {
       return;
     }
@@ -38,12 +43,27 @@ public final class Offloads {
       splitDatagrams(frame, transport, segmentBytes, frames);
     } else if (segmentBytes > 0) {
       TcpFrame.parse(frame).ifPresent(it -> it.segments(segmentBytes).forEach(frames));
+    } else if ((received[0] & (VERIFIED | NEEDS_CHECKSUM)) == VERIFIED) {
+      restoreVerified(frame, mtu, frames);
     } else if ((received[0] & NEEDS_CHECKSUM) == 0) {
       frames.accept(frame);
     } else if (checksum + Short.BYTES <= frame.length) {
       finishChecksum(frame, transport, frame.length, checksum);
       frames.accept(frame);
     }
+  }
+
+  /**
+   * Some cards, such as Hyper-V's, join segments without naming their size. They verify the
+   * checksums of the parts, and leave that of the whole wrong.
+   */
+  private static void restoreVerified(byte[] frame, int mtu, Consumer<byte[]> frames) {
+    TcpFrame.parse(frame)
+        .ifPresentOrElse(
+            it ->
+                it.segments(Math.max(MIN_SEGMENT_BYTES, mtu - (it.payload() - it.network())))
+                    .forEach(frames),
+            () -> frames.accept(frame));
   }
 
   /** In UDP, 0 would mean that there is no checksum. */

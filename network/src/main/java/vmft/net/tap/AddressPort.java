@@ -27,10 +27,14 @@ public final class AddressPort implements HostPort, AutoCloseable {
   private static final int PROBES = 3;
   private static final long PROBE_MILLIS = 60;
 
+  /** Duration of the warning about lost frames, so that an operator sees it after a slow upload. */
+  private static final long LOSS_WARNING_MILLIS = 600_000;
+
   /** A machine has two addresses at most, so more would be repetitions. */
   private static final int MAX_LESSONS = 16;
 
   private final List<IpAddress> addresses;
+  private final int mtu;
   private final SharedCard shared;
   private final NeighbourCheck neighbours;
   private final List<FirewallCheck> firewalls;
@@ -41,10 +45,16 @@ public final class AddressPort implements HostPort, AutoCloseable {
 
   private volatile CardSockets sockets;
   private volatile Optional<String> fault = Optional.empty();
+  private volatile Optional<String> losses = Optional.empty();
   private boolean closed;
+
+  // Confined to the thread that watches
+  private long lostFrames;
+  private long lostAt;
 
   private AddressPort(MacAddress guest, Lan lan, Consumer<byte[]> frames) {
     addresses = lan.addresses();
+    mtu = lan.mtu();
     neighbours = new NeighbourCheck(lan);
     NetworkDevice card = findCard();
     shared = new SharedCard(guest, addresses, hostAt(card), new Wires(frames), now());
@@ -102,7 +112,7 @@ public final class AddressPort implements HostPort, AutoCloseable {
     if (old != null) {
       old.close();
     }
-    sockets.start(frame -> shared.fromNetwork(frame, now()));
+    sockets.start(mtu, frame -> shared.fromNetwork(frame, now()));
   }
 
   /** Asks the network for a moment. Returns one line if another device has an address. */
@@ -156,6 +166,7 @@ public final class AddressPort implements HostPort, AutoCloseable {
   public Optional<String> warning() {
     return fault
         .or(this::rival)
+        .or(() -> losses)
         .or(() -> neighbours.finding().warning())
         .or(() -> firewalls.stream().flatMap(it -> it.warning().stream()).findFirst());
   }
@@ -189,6 +200,7 @@ public final class AddressPort implements HostPort, AutoCloseable {
       while (true) {
         long next = now() + SharedCard.TICK_MILLIS;
         fault = check();
+        countLosses();
         Optional<String> found = warning();
         if (!found.equals(reported)) {
           found.ifPresent(it -> LOG.warn("The machine's address: {}.", it));
@@ -199,6 +211,18 @@ public final class AddressPort implements HostPort, AutoCloseable {
     } catch (InterruptedException e) {
       // closed
     }
+  }
+
+  /** The LRO of some cards, such as Mellanox's, makes frames that no packet socket gets. */
+  private void countLosses() {
+    long lost = sockets.lostFrames();
+    if (lost > lostFrames) {
+      lostAt = now();
+      losses = Optional.of(Refusals.joinsFrames(sockets.card().name()));
+    } else if (now() - lostAt > LOSS_WARNING_MILLIS) {
+      losses = Optional.empty();
+    }
+    lostFrames = lost;
   }
 
   /** Follows changes of the host's network. Returns why clients cannot reach the card. */

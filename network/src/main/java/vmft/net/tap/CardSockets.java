@@ -43,6 +43,7 @@ final class CardSockets implements AutoCloseable {
   private final int packets;
   private int ipv4 = -1;
   private int ipv6 = -1;
+  private volatile TapDevice.Receiver receiver;
   private boolean closed;
 
   /**
@@ -125,15 +126,24 @@ final class CardSockets implements AutoCloseable {
     return bytes;
   }
 
-  /** Passes on the machine's frames, on another thread. */
-  void start(Consumer<byte[]> frames) {
-    TapDevice.Receiver receiver =
+  /**
+   * Passes on the machine's frames, on another thread.
+   *
+   * @param mtu of the guest
+   */
+  void start(int mtu, Consumer<byte[]> frames) {
+    receiver =
         new TapDevice.Receiver(
             "card-" + card.name(),
             packets,
-            received -> Offloads.undo(received, frames),
+            received -> Offloads.undo(received, mtu, frames),
             reason -> LOG.warn("The machine receives nothing from {}: {}.", card.name(), reason));
     closers.add(0, receiver::close);
+  }
+
+  /** See {@link TapDevice.Receiver#undescribed}. */
+  long lostFrames() {
+    return receiver == null ? 0 : receiver.undescribed();
   }
 
   NetworkDevice card() {

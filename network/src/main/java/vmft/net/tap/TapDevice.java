@@ -3,6 +3,7 @@ package vmft.net.tap;
 import com.sun.jna.LastErrorException;
 import com.sun.jna.Memory;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import vmft.core.Daemon;
 import vmft.net.address.Offloads;
@@ -104,6 +105,7 @@ final class TapDevice implements AutoCloseable {
     private final int source;
     private final int wakeUp = Linux.eventfd(0, Linux.O_CLOEXEC);
     private final Thread thread;
+    private final AtomicLong undescribed = new AtomicLong();
     private volatile boolean closed;
 
     Receiver(String name, int source, Consumer<byte[]> frames, Consumer<String> failed) {
@@ -134,9 +136,17 @@ final class TapDevice implements AutoCloseable {
         if (!PASSING.contains(e.getErrorCode())) {
           throw e;
         }
+        if (e.getErrorCode() == Linux.EINVAL) {
+          undescribed.incrementAndGet();
+        }
         return;
       }
       frames.accept(buffer.getByteArray(0, length));
+    }
+
+    /** How many joined frames the kernel has dropped, because it could not describe them. */
+    long undescribed() {
+      return undescribed.get();
     }
 
     @Override

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import vmft.net.address.NeighbourMessage.Kind;
 import vmft.net.address.NeighbourMessage.Signature;
 import vmft.packet.EthernetFrame;
@@ -129,7 +132,7 @@ class SharedCardTest {
 
   @Test
   void joinedDatagramsAreSplit() {
-    Offloads.undo(joined(), guest::add);
+    Offloads.undo(joined(), 1500, guest::add);
 
     assertThat(guest).extracting(it -> it.length - 42).containsExactly(40, 40, 20);
     for (byte[] frame : guest) {
@@ -142,17 +145,56 @@ class SharedCardTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"1000, 1500, 1", "4000, 1500, 3", "4200, 1400, 4", "0, 1500, 1"})
+  void segmentsThatHyperVHasJoinedAreCutAndGetChecksums(int bytes, int mtu, int segments) {
+    Offloads.undo(verified(bytes), mtu, guest::add);
+
+    assertThat(guest).hasSize(segments);
+    int sequence = 0;
+    for (byte[] frame : guest) {
+      assertThat(frame.length).isLessThanOrEqualTo(14 + mtu);
+      assertThat(ByteBuffer.wrap(frame).getInt(38)).isEqualTo(sequence);
+      sequence += frame.length - 54;
+      assertThat(
+              InternetChecksum.of(
+                  Frames.pseudoHeaderSum(frame, 6, 34)
+                      + InternetChecksum.sum(frame, 34, frame.length)))
+          .isZero();
+    }
+    assertThat(sequence).isEqualTo(bytes);
+  }
+
+  @Test
+  void wrongChecksumStaysWrongUnlessTheCardHasVerifiedIt() {
+    byte[] received = verified(100);
+    received[0] = 0;
+    Offloads.undo(received, 1500, guest::add);
+
+    assertThat(guest).containsExactly(Arrays.copyOfRange(received, 10, received.length));
+  }
+
+  /** A TCP segment with a wrong checksum, which the card calls valid, and without a size. */
+  private static byte[] verified(int bytes) {
+    ByteBuffer packet = ByteBuffer.allocate(40 + bytes).put((byte) 0x45);
+    packet.putShort(2, (short) (40 + bytes)).put(9, (byte) 6);
+    packet.put(12, CLIENT.toBytes()).put(16, OWN.toBytes()).putShort(32, (short) 0x5010);
+    byte[] frame = new EthernetFrame(HOST, OTHER, EthernetFrame.IPV4, packet.array()).encode();
+    return ByteBuffer.allocate(10 + frame.length).put((byte) 2).put(10, frame).array();
+  }
+
   @Test
   void survivesHostileFrames() {
     HostileInput.from(
             joined(),
+            verified(100),
             datagram(OWN, OF_HOST),
             announcement(OWN, new Signature(GUEST, 1)),
             announcement(ip("2001:db8::1"), null))
         .feedTo(
             frame -> {
               goLive();
-              Offloads.undo(frame, it -> card.fromNetwork(it, 0));
+              Offloads.undo(frame, 1500, it -> card.fromNetwork(it, 0));
               card.fromGuest(frame, 0);
               card.fromNetwork(frame.clone(), 0);
             });

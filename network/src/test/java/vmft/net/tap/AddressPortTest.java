@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketAddress;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -32,7 +33,9 @@ import vmft.core.Term;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Lan;
 import vmft.packet.Contact;
+import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
+import vmft.packet.UdpDatagram;
 
 /** Hosts, client and guests are network stacks of this kernel. */
 @Tag("slow")
@@ -216,6 +219,45 @@ class AddressPortTest {
     await(() -> guest.live.contact() != Contact.FULL);
     assertThat(guest.live.contact()).isEqualTo(Contact.NO_HOST);
     assertThat(guest.live.gap().orElseThrow()).startsWith("the router 192.0.2.254 is silent");
+  }
+
+  /** A bridge, like a bond in mode balance-alb, receives at the addresses of all its ports. */
+  @ParameterizedTest
+  @ValueSource(strings = {IPV4, IPV6})
+  void clientMaySendToAnotherPortOfTheCard(String network) throws Exception {
+    sh(a, "ip address flush dev eth0; ip link set eth0 down name port address 02:00:00:00:01:02");
+    sh(
+        a,
+        "ip link add eth0 address 02:00:00:00:01:01 type bridge; ip link set port master eth0 up");
+    configure(a, 1);
+    Guest guest = new Guest(50).runOn(a, 1);
+    sh(client, "ip neighbour replace %s50 lladdr 02:00:00:00:01:02 dev eth0".formatted(network));
+
+    Connection connection = connect(client, guest.stack, network + 50);
+    transfer(connection.one, connection.other);
+  }
+
+  /** Linux describes the joined datagram that this TAP interface gets no better than such LRO. */
+  @Test
+  void namesTheSettingOfACardWhoseJoinedFramesGetLost() throws Exception {
+    NetworkNamespace host = keep(NetworkNamespace.create());
+    int tap = host.call(() -> Linux.open("/dev/net/tun", Linux.O_RDWR | Linux.O_CLOEXEC));
+    keep(() -> Linux.close(tap));
+    int flags = Linux.IFF_TAP | Linux.IFF_NO_PI | /* IFF_VNET_HDR */ 0x4000;
+    host.call(() -> Linux.ioctl(tap, Linux.TUNSETIFF, NetworkDevice.request("eth0", flags)));
+    configure(host, 1);
+    AddressPort port = new Guest(50).replicaOn(host);
+    byte[] frame =
+        new UdpDatagram(7, 7, new byte[1200])
+            .toPacket(Ipv4Address.parse(IPV4 + 9), Ipv4Address.parse(IPV4 + 50))
+            .toFrame(new MacAddress(2), host.call(() -> new NetworkDevice("eth0").macAddress()))
+            .encode();
+    byte[] joined = new byte[10 + frame.length];
+    ByteBuffer header = Linux.struct(joined).put(new byte[] {1, 3}).putShort((short) 42);
+    header.putShort((short) 400).putShort((short) 34).putShort((short) 6).put(frame);
+    Linux.write(tap, joined, joined.length);
+
+    await(() -> port.warning().filter(it -> it.endsWith("ethtool -K eth0 lro off")).isPresent());
   }
 
   @Test
