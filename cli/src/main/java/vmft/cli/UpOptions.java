@@ -19,6 +19,7 @@ import vmft.host.decisions.UpRequest;
 import vmft.host.files.Blueprints;
 import vmft.host.files.MachineFolder;
 import vmft.host.records.Blueprint;
+import vmft.host.records.SearchDomains;
 import vmft.host.records.Setting;
 import vmft.host.records.TimeSpan;
 import vmft.host.records.VolumeSetting;
@@ -26,6 +27,7 @@ import vmft.image.GuestFiles;
 import vmft.local.LocalMachine;
 import vmft.local.LocalVolume;
 import vmft.net.Publication;
+import vmft.net.tap.HostNetwork;
 import vmft.protocol.Roster;
 import vmft.run.Disks;
 import vmft.run.MachineOffer.Services;
@@ -292,6 +294,10 @@ final class UpOptions {
         });
     if (name != null || !machine.namesOnlyItsGuest() || services.isPresent()) {
       given.put(Setting.GUEST, settings.get(Setting.GUEST));
+    }
+    if (settings.containsKey(Setting.LAN)) {
+      settings.computeIfPresent(
+          Setting.APPEND, (key, typed) -> SearchDomains.add(typed, HostNetwork.searchDomains()));
     }
     String names = files.withDisk(null).map(Path::toAbsolutePath).text();
     Blueprint guest =

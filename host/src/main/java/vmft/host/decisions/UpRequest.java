@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import vmft.host.records.Blueprint;
+import vmft.host.records.SearchDomains;
 import vmft.host.records.Setting;
 
 /**
@@ -71,8 +72,15 @@ public record UpRequest(
     return given.keySet().stream()
         .filter(setting -> setting != Setting.LAN && !isLocal(setting, blueprint))
         .filter(setting -> !given.get(setting).equals(valueIn(blueprint, setting)))
+        .filter(setting -> setting != Setting.APPEND || !lacksOnlySearchDomains(blueprint))
         .sorted()
         .toList();
+  }
+
+  private boolean lacksOnlySearchDomains(Blueprint blueprint) {
+    return blueprint.sharesCard()
+        && SearchDomains.remove(blueprint.get(Setting.APPEND).orElse(""))
+            .equals(given.get(Setting.APPEND));
   }
 
   private static String valueIn(Blueprint blueprint, Setting setting) {
@@ -128,6 +136,11 @@ public record UpRequest(
     }
     if (settings.containsKey(Setting.BRIDGE) || settings.containsKey(Setting.SWITCH)) {
       settings.remove(Setting.LAN);
+    }
+    if (settings.containsKey(Setting.LAN)) { // the search domains come with that setting
+      Blueprint origin = anew && given.containsKey(Setting.LAN) ? guest.orElse(old) : old;
+      settings.computeIfPresent(
+          Setting.APPEND, (key, typed) -> SearchDomains.add(typed, SearchDomains.of(origin)));
     }
     Set<Setting> chosen = new TreeSet<>(old.chosen());
     chosen.addAll(given.keySet());

@@ -2,14 +2,17 @@ package vmft.host.records;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import vmft.host.decisions.ConnectionPromise;
 import vmft.host.decisions.UpRequest;
 import vmft.net.address.IpAddress;
+import vmft.net.address.ResolverFile;
 
 class OwnAddressTest {
   private static final Map<Setting, String> OWN = given("192.0.2.50", "192.0.2.1");
@@ -55,6 +58,29 @@ class OwnAddressTest {
   void sameCommandOnAHostWithOtherNameServersChangesNothing() {
     assertThat(request(given("192.0.2.50", "192.0.2.2")).differences(Situation.blueprint(OWN)))
         .isEmpty();
+  }
+
+  @Test
+  void searchDomainsOfTheHostStayUntilTheNextBootAndAreNoDifference() {
+    List<String> ofHost =
+        ResolverFile.parse(List.of("domain old", "search corp.example . $(x) lab # note"))
+            .searchDomains();
+    String arguments = SearchDomains.add("quiet", ofHost);
+    assertThat(arguments).isEqualTo("quiet vmft.search=corp.example,lab");
+    assertThat(SearchDomains.add("vmft.search= quiet", ofHost)).isEqualTo("vmft.search= quiet");
+    assertThat(SearchDomains.add("", Collections.nCopies(99, "corp.example"))).hasSizeLessThan(270);
+
+    Blueprint machine = Situation.blueprint(OWN).with(Setting.APPEND, arguments);
+    Map<Setting, String> same = new TreeMap<>(OWN);
+    same.put(Setting.APPEND, "quiet");
+    Optional<Blueprint> elsewhere =
+        Optional.of(machine.with(Setting.APPEND, SearchDomains.add("quiet", List.of("other"))));
+    UpRequest boot = new UpRequest(same, elsewhere, true, true, false, Set.of(), false);
+    assertThat(boot.differences(machine)).isEmpty();
+    assertThat(request(Map.of(Setting.APPEND, "loud")).differences(machine)).isNotEmpty();
+    assertThat(boot.lapsed().applyTo(machine, false).get(Setting.APPEND)).contains(arguments);
+    assertThat(boot.applyTo(machine, false).get(Setting.APPEND))
+        .contains("quiet vmft.search=other");
   }
 
   @Test

@@ -7,7 +7,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +14,7 @@ import java.util.Map;
 import vmft.net.Flow;
 import vmft.net.GatewayPort;
 import vmft.net.Publication;
+import vmft.net.address.ResolverFile;
 
 /** The name servers and search domains of the host, as its {@code resolv.conf} has them now. */
 final class NameServers {
@@ -67,21 +67,13 @@ final class NameServers {
       return;
     }
     readMillis = Poller.nowMillis();
-    List<InetSocketAddress> listed = new ArrayList<>();
-    domains = List.of();
-    for (String line : lines()) {
-      List<String> words = List.of(line.replaceFirst("[#;].*", "").strip().split("\\s+"));
-      List<String> values = words.subList(1, words.size());
-      switch (words.get(0)) {
-        case "nameserver" ->
-            values.stream()
-                .findFirst()
-                .flatMap(Publication::addressOf)
-                .ifPresent(it -> listed.add(new InetSocketAddress(it, PORT)));
-        case "search", "domain" -> domains = values;
-        default -> {}
-      }
-    }
+    ResolverFile settings = ResolverFile.parse(lines());
+    domains = settings.searchDomains();
+    List<InetSocketAddress> listed =
+        settings.nameServers().stream()
+            .flatMap(it -> Publication.addressOf(it).stream())
+            .map(it -> new InetSocketAddress(it, PORT))
+            .toList();
     // Without any, the C library asks this host.
     addresses =
         listed.isEmpty()

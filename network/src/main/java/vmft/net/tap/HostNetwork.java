@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import vmft.net.address.HostRoutes;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Lan;
+import vmft.net.address.ResolverFile;
 import vmft.net.address.Subnet;
 import vmft.packet.MacAddress;
 
@@ -57,26 +58,34 @@ public final class HostNetwork {
     return routes()
         .lanFor(
             wanted,
-            RESOLVER_FILES.stream()
-                .flatMap(it -> values(it, "nameserver"))
+            resolverFiles()
+                .flatMap(it -> it.nameServers().stream())
                 .flatMap(it -> IpAddress.parse(it).stream())
                 .toList());
   }
 
+  /** The domains in which this host looks short names up. */
+  public static List<String> searchDomains() {
+    return resolverFiles().flatMap(it -> it.searchDomains().stream()).distinct().toList();
+  }
+
+  private static Stream<ResolverFile> resolverFiles() {
+    return RESOLVER_FILES.stream().map(it -> ResolverFile.parse(lines(it)));
+  }
+
   /** Whether this process has the rights for an {@link AddressPort}. */
   public static boolean mayShareCard() {
-    return values("/proc/thread-self/status", "CapEff:")
+    return lines("/proc/thread-self/status").stream()
+        .filter(it -> it.startsWith("CapEff:"))
+        .map(it -> it.substring("CapEff:".length()).strip())
         .anyMatch(it -> (Long.parseUnsignedLong(it, 16) & NET_ADMIN_AND_RAW) == NET_ADMIN_AND_RAW);
   }
 
-  private static Stream<String> values(String file, String key) {
+  private static List<String> lines(String file) {
     try {
-      return Files.readAllLines(Path.of(file), ISO_8859_1).stream()
-          .map(it -> it.strip().split("\\s+"))
-          .filter(it -> it.length > 1 && it[0].equals(key))
-          .map(it -> it[1]);
+      return Files.readAllLines(Path.of(file), ISO_8859_1);
     } catch (IOException e) {
-      return Stream.empty();
+      return List.of();
     }
   }
 

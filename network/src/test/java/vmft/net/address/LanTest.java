@@ -1,5 +1,6 @@
 package vmft.net.address;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -38,6 +39,20 @@ class LanTest {
     assertThat(lan("fd00::50", servers).kernelArguments())
         .isEqualTo("vmft.address6=fd00::50/64 vmft.resolvers=fd00::53");
     assertThat(lan("10.1.0.50", "127.0.0.1").kernelArguments()).endsWith("vmft.dns=10.1.0.1");
+  }
+
+  @Test
+  void linuxGuestWritesItsSearchDomainsForTheCLibraryAndForSystemd() throws Exception {
+    String script =
+        """
+        argument() { case $1 in vmft.dns) echo 10.9.9.1 ;; vmft.search) echo corp.example,lab ;; esac; }
+        . ../guest-images/linux/network
+        read_network_arguments; resolver_settings; networkd_settings
+        """;
+    Process shell = new ProcessBuilder("sh", "-c", script).redirectErrorStream(true).start();
+
+    assertThat(new String(shell.getInputStream().readAllBytes(), UTF_8).lines())
+        .contains("nameserver 10.9.9.1", "search corp.example lab", "Domains=corp.example lab");
   }
 
   @Test
