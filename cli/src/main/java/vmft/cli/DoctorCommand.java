@@ -1,10 +1,14 @@
 package vmft.cli;
 
+import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.engine.EngineUnavailableException;
 import vmft.engine.jit.memory.WindowRules;
@@ -23,9 +27,12 @@ import vmft.tls.Hosts;
     description = {
       "Check that vmft has what it needs, here and on your other hosts.",
       "",
-      "Hosts are checked for names, ports in both directions, large packets, clocks, versions and room. That needs no majority. Such a problem gives the exit code 1."
+      "Hosts are checked for names, ports in both directions, large packets, clocks, versions and room, which needs no majority, and for what keeps them from taking a machine. Such a problem gives the exit code 1."
     })
 final class DoctorCommand extends Subcommand {
+  /** How long the arbiter is given. Doctor is often typed because it has no majority. */
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(8);
+
   @Mixin private TlsOptions tls;
 
   @Override
@@ -41,7 +48,14 @@ final class DoctorCommand extends Subcommand {
   }
 
   private boolean hosts(Hosts hosts) {
-    List<Diagnosis.Line> lines = Examination.of(hosts, tls.settings()).lines();
+    List<Diagnosis.Line> lines = new ArrayList<>(Examination.of(hosts, tls.settings()).lines());
+    try (Registry registry = ListedHosts.open(hosts, tls.settings())) {
+      lines.addAll(Diagnosis.spares(registry.read(READ_TIMEOUT)));
+    } catch (IOException e) {
+      lines.add(
+          new Diagnosis.Line(
+              Diagnosis.Verdict.UNKNOWN, "spares", "not checked, because no majority answers"));
+    }
     lines.forEach(it -> print(it.verdict().name().toLowerCase(Locale.ROOT), it.topic(), it.text()));
     return lines.stream().allMatch(it -> it.verdict() == Diagnosis.Verdict.OK);
   }

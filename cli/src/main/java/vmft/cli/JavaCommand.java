@@ -24,7 +24,7 @@ public final class JavaCommand {
    */
   public static List<String> of(List<String> jvmOptions, List<String> arguments) {
     List<String> line = new ArrayList<>();
-    line.add(ProcessHandle.current().info().command().orElse("java"));
+    line.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     String ofHost = System.getenv("VMFT_HOST_OPTS");
     if (ofHost != null && arguments.indexOf("host") == 0) {
       line.addAll(List.of(ofHost.split(" ")));
@@ -37,6 +37,15 @@ public final class JavaCommand {
     line.addAll(List.of("-cp", classPath, "vmft.cli.Main"));
     line.addAll(arguments);
     return line;
+  }
+
+  /**
+   * Lets this process start others without the JDK's helper program. An update of the JDK replaces
+   * that helper, which then refuses every running Java (JDK-8325621).
+   */
+  static void avoidSpawnHelper() {
+    String mechanism = Runtime.version().feature() < 25 ? "VFORK" : "FORK"; // 25 deprecates VFORK
+    System.getProperties().putIfAbsent("jdk.lang.Process.launchMechanism", mechanism);
   }
 
   /** A process in a session of its own, which no signal of the terminal reaches. */

@@ -99,6 +99,7 @@ public final class Main implements Callable<Integer> {
     System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
     System.getProperties().putIfAbsent("slf4j.provider", StderrLog.class.getName());
     System.getProperties().putIfAbsent("slf4j.internal.verbosity", "WARN");
+    JavaCommand.avoidSpawnHelper();
     if (args.length == 1 && (args[0].equals("--version") || args[0].equals("-V"))) {
       System.out.println(String.join("\n", new VersionText().getVersion()));
       return;

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -35,7 +34,6 @@ import vmft.host.decisions.Advice;
 import vmft.host.decisions.Health;
 import vmft.host.decisions.Identity;
 import vmft.host.decisions.Keepers;
-import vmft.host.files.MachineFolder;
 import vmft.host.files.SetAsideCopy;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
@@ -225,17 +223,13 @@ final class StatusCommand extends Subcommand {
           println("  " + checkup.tolerance());
         }
         checkup.networkWarnings(fleet).forEach(it -> println("  WARNING: " + it));
+        checkup.spareWarnings(fleet).forEach(it -> println("  WARNING: " + it));
       } else if (checkup.health().level() != Health.Level.SILENT) {
         listed
             .fleet()
             .filter(it -> listed.hosts().flatMap(Hosts::localFolder).isEmpty())
             .flatMap(it -> new Keepers(it, checkup.machine()).sentence())
             .ifPresent(it -> println("  " + it));
-      } else {
-        listed
-            .hosts()
-            .flatMap(it -> MachineFolder.lastError(it, checkup.machine().name(), Instant.EPOCH))
-            .ifPresent(it -> println("  its last replica here said: " + it));
       }
       findings.getOrDefault(checkup.machine().name(), List.of()).forEach(it -> println("  " + it));
       if (listed.hosts().flatMap(Hosts::localFolder).isPresent()) {

@@ -42,6 +42,11 @@ class OperatingGuideTest {
         Stream.of("ipv6-only.md", "hosts.md", "ports.md").map(RESOURCES::resolve).toList());
   }
 
+  @Test
+  void hostWithoutRoomOrNetworkIsNoSpareUntilItHasBoth() throws Exception {
+    followOnHosts("spares.md");
+  }
+
   /** Tasks and mistakes that the manual does not type out. They share their hosts. */
   @Test
   @Tag("campaign")

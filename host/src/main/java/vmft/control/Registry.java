@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.Identity;
+import vmft.host.doctor.Examination;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
@@ -284,7 +285,17 @@ public final class Registry implements AutoCloseable {
                 new IOException(
                     "the hosts on this computer do not answer. Their disk has %d MiB left; if that is little, make room for %s"
                         .formatted(it.toFile().getUsableSpace() >> 20, it.getParent())))
-        .orElseGet(Registry::noMajority);
+        .orElseGet(() -> new IOException(noMajority(listening())));
+  }
+
+  /** The hosts whose part of the arbiter accepts connections. Takes up to a few seconds. */
+  public Set<String> listening() {
+    return Examination.listening(hosts);
+  }
+
+  /** See {@link Advice#noMajority}. */
+  public String noMajority(Set<String> listening) {
+    return Advice.noMajority(hosts.members().stream().map(Hosts.Host::name).toList(), listening);
   }
 
   public static IOException noMajority() {

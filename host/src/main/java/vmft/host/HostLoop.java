@@ -28,6 +28,7 @@ import vmft.host.loops.HostController;
 import vmft.host.loops.IdentityCheck;
 import vmft.host.loops.Promise;
 import vmft.host.loops.Supervisor;
+import vmft.host.loops.Surveyor;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostFacts;
 import vmft.host.records.MachineRecord;
@@ -44,6 +45,9 @@ import vmft.watch.WatchPages.Published;
 final class HostLoop implements HostController.Host, AutoCloseable {
   /** Most machines need no thread, and a thread mostly waits for a dead host. */
   private static final int SUPERVISOR_THREADS = 16;
+
+  /** Surveys have threads of their own, so that no start waits for one. */
+  private static final int SURVEYOR_THREADS = 2;
 
   private static final int LISTEN_ATTEMPTS = 5;
 
@@ -108,7 +112,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
             : Optional.empty();
     this.files = witness ? Optional.empty() : offerFiles(neighbours());
     threads.execute(new ScrubLoop(neighbours()));
-    Supervisor.Host processes = new ReplicaProcesses(registry.hosts(), watched(service.launcher()));
+    Supervisor.Host processes =
+        new ReplicaProcesses(registry.hosts(), registry.tls(), watched(service.launcher()));
     threads.execute(() -> run(processes, notes));
     threads.execute(() -> registry.followChanges(() -> onChange.run(), () -> onCalm.run()));
     Optional<SingleSwitches> switches =
@@ -156,13 +161,13 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     try {
       while (true) {
         try (ThreadLoop loop = new ThreadLoop("host-loop");
-            ThreadLoop limited =
-                new ThreadLoop(
-                    loop,
-                    Executors.newFixedThreadPool(
-                        SUPERVISOR_THREADS, Daemon.threads("supervisor")))) {
+            ThreadLoop limited = withThreads(loop, SUPERVISOR_THREADS, "supervisor");
+            ThreadLoop surveys = withThreads(loop, SURVEYOR_THREADS, "surveyor")) {
+          Surveyor surveyor =
+              new Surveyor(new RemoteCluster(surveys, registry).context(notes), processes);
           Supervisor supervisor =
-              new Supervisor(new RemoteCluster(limited, registry).context(notes), processes);
+              new Supervisor(
+                  new RemoteCluster(limited, registry).context(notes), processes, surveyor);
           Context context = new RemoteCluster(loop, registry).context(notes);
           IdentityCheck identity = new IdentityCheck(context);
           HostController controller =
@@ -180,6 +185,10 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     } catch (InterruptedException e) {
       // closed
     }
+  }
+
+  private static ThreadLoop withThreads(ThreadLoop loop, int count, String name) {
+    return new ThreadLoop(loop, Executors.newFixedThreadPool(count, Daemon.threads(name)));
   }
 
   private void onIdentity(Identity identity) {

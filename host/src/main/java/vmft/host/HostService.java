@@ -104,7 +104,8 @@ public record HostService(
             FolderLock.take(MachineFolder.ofHost(hosts), Duration.ofSeconds(1))
                 .orElseThrow(() -> new IOException("./vmft host runs on this host already"))) {
           new HostDrain(hosts).cancel();
-          Supervisor.prepareRecoveries(new ReplicaProcesses(hosts, launcher));
+          var unused = LaunchProbe.HERE; // lists the files that are installed now
+          Supervisor.prepareRecoveries(new ReplicaProcesses(hosts, tls, launcher));
           serve(hosts, tls, sink);
         }
       }

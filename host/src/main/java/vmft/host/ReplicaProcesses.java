@@ -2,13 +2,24 @@ package vmft.host;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
+import vmft.channel.HostAndPort;
 import vmft.host.files.MachineFolder;
+import vmft.host.loops.ClusterClient;
 import vmft.host.loops.Supervisor;
+import vmft.host.records.Blueprint;
+import vmft.host.records.Obstacle;
+import vmft.host.records.Obstacle.Kind;
+import vmft.host.records.Setting;
+import vmft.net.tap.Attachment;
+import vmft.run.MachineOffer;
 import vmft.tls.Hosts;
+import vmft.tls.TlsSettings;
 
-/** The real folders and processes of a {@link Supervisor}. */
-record ReplicaProcesses(Hosts hosts, HostService.Launcher launcher) implements Supervisor.Host {
+/** The real folders, processes and probes of a {@link Supervisor}. */
+record ReplicaProcesses(Hosts hosts, TlsSettings tls, HostService.Launcher launcher)
+    implements Supervisor.Host {
   private record Launched(Process process, MachineFolder folder) implements Supervisor.Child {
     @Override
     public OptionalInt exitCode() {
@@ -16,8 +27,13 @@ record ReplicaProcesses(Hosts hosts, HostService.Launcher launcher) implements S
     }
 
     @Override
-    public String lastOutput() {
-      return "%s. Its last line: %s".formatted(folder.log(), folder.lastWords());
+    public String log() {
+      return folder.log().toString();
+    }
+
+    @Override
+    public String lastWords() {
+      return folder.lastWords();
     }
   }
 
@@ -34,6 +50,43 @@ record ReplicaProcesses(Hosts hosts, HostService.Launcher launcher) implements S
   @Override
   public List<String> storedMachines() throws IOException {
     return MachineFolder.withStores(hosts);
+  }
+
+  @Override
+  public Optional<Obstacle> launchObstacle() {
+    return LaunchProbe.HERE.obstacle();
+  }
+
+  @Override
+  public Optional<Obstacle> networkObstacle(Blueprint blueprint) {
+    if (!blueprint.sharesCard()) {
+      return blueprint
+          .get(Setting.BRIDGE)
+          .filter(it -> Attachment.toBridge(it) == Attachment.MISSING)
+          .map(it -> new Obstacle(Kind.NETWORK, "has no bridge %s; create it there".formatted(it)));
+    }
+    String network = "in the network of " + blueprint.addresses().get(0);
+    return switch (Attachment.toNetworkOf(blueprint.addresses())) {
+      case PRESENT -> Optional.empty();
+      case NO_CARRIER ->
+          Optional.of(
+              new Obstacle(Kind.CABLE, "has no carrier %s; check its cable".formatted(network)));
+      case MISSING ->
+          Optional.of(
+              new Obstacle(
+                  Kind.NETWORK,
+                  "has no card %s; connect one, and give it an address there".formatted(network)));
+    };
+  }
+
+  @Override
+  public Optional<Obstacle> releaseObstacle(HostAndPort live) throws IOException {
+    return MachineOffer.isOfLaterBoard(live, tls, ClusterClient.PATIENCE)
+        ? Optional.of(
+            new Obstacle(
+                Kind.RELEASE,
+                "runs a release that cannot continue it; upgrade vmft there, and restart ./vmft host"))
+        : Optional.empty();
   }
 
   @Override

@@ -1,5 +1,7 @@
 package vmft.run;
 
+import static vmft.host.records.Room.RESERVE_BYTES;
+
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -30,9 +32,6 @@ import vmft.store.linux.FileCache;
 public record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
   /** Room for the images of a few dozen guests. */
   static final long MAX_BYTES = 8L << 30;
-
-  /** Stays free, because the arbiter and the logs often share the file system. */
-  static final long RESERVE_BYTES = 64L << 20;
 
   /** A process that still writes such a file has touched it recently. */
   private static final long ABANDONED_MILLIS = TimeUnit.HOURS.toMillis(1);

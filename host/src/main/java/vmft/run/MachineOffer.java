@@ -77,10 +77,27 @@ public record MachineOffer(
    */
   public static boolean isOfOtherBoard(HostAndPort live, TlsSettings tls, Duration patience)
       throws IOException {
+    return configuration(live, tls, patience)
+        .filter(it -> !MachineConfig.isOfThisBoard(it))
+        .isPresent();
+  }
+
+  /** Whether this release could neither protect that machine nor take it over. */
+  public static boolean isOfLaterBoard(HostAndPort live, TlsSettings tls, Duration patience)
+      throws IOException {
+    try {
+      var unused = configuration(live, tls, patience).map(MachineConfig::continued);
+      return false;
+    } catch (IllegalArgumentException e) {
+      return true;
+    }
+  }
+
+  private static Optional<String> configuration(
+      HostAndPort live, TlsSettings tls, Duration patience) throws IOException {
     return Json.read(Inquiry.ask(live, tls, QUESTION, patience, SILENCE), MachineOffer.class)
         .filter(MachineOffer::isComplete)
-        .filter(offer -> !MachineConfig.isOfThisBoard(offer.machine.configuration()))
-        .isPresent();
+        .map(it -> it.machine.configuration());
   }
 
   /**

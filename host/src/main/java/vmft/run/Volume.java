@@ -152,7 +152,7 @@ public final class Volume implements DiskAttachment {
         new CopyingDiskLink(
             volume.link,
             expected.bytes(),
-            () -> new VolumeJoin(live, image.checked(), files.replacedBlocks(), tls),
+            () -> new VolumeJoin(live, image.checked(), files, tls),
             line -> volume.events.note(line));
     volume.copy.whenCurrent(
         requests -> {

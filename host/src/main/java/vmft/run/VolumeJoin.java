@@ -2,12 +2,15 @@ package vmft.run;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Optional;
 import vmft.core.ByteRange;
 import vmft.disk.CopyingDiskLink;
 import vmft.host.records.VolumeReport;
 import vmft.host.volume.RemoteSource;
 import vmft.host.volume.ReplacedBlocks;
+import vmft.host.volume.Reserve;
+import vmft.host.volume.VolumeFiles;
 import vmft.host.volume.VolumeQuestion;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.ClientSettings;
@@ -28,6 +31,7 @@ public final class VolumeJoin implements CopyingDiskLink.Copier {
    */
   public record Live(NbdUri uri, Optional<VolumeQuestion.Asker> replica) {}
 
+  private final Path folder;
   private final ReplacedBlocks replaced;
 
   /** Null unless the live replica has an older release. */
@@ -36,9 +40,9 @@ public final class VolumeJoin implements CopyingDiskLink.Copier {
   private final ImageCopy copy;
   private final long startNanos;
 
-  VolumeJoin(Live live, CheckedImage own, ReplacedBlocks replaced, TlsSettings tls)
-      throws IOException {
-    this.replaced = replaced;
+  VolumeJoin(Live live, CheckedImage own, VolumeFiles files, TlsSettings tls) throws IOException {
+    this.folder = files.image().toAbsolutePath().getParent();
+    this.replaced = files.replacedBlocks();
     ClientSettings settings =
         ClientSettings.defaults().withTls(tls).withContexts(DiskCopy.CONTEXTS);
     view = live.replica.isPresent() ? null : RemoteStore.openComplete(live.uri, settings);
@@ -73,6 +77,7 @@ public final class VolumeJoin implements CopyingDiskLink.Copier {
 
   @Override
   public void copy(ByteRange range) throws IOException {
+    Reserve.require(folder, range.length());
     copy.copy(range);
   }
 

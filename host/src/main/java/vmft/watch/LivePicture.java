@@ -32,7 +32,7 @@ final class LivePicture {
             .map(
                 it ->
                     new PictureData.Overview(
-                        it.hosts(), stopped, it.answers() ? null : Votes.UNKNOWN))
+                        it.hosts(), stopped, it.answers() ? null : it.unknown()))
             .orElse(null));
   }
 

@@ -88,7 +88,7 @@ public final class MachineWatch implements AutoCloseable {
   private final Consumer<String> notes;
 
   private final ThreadFactory threads = Daemon.threads("machine-watch");
-  private final ScheduledExecutorService clock = Executors.newScheduledThreadPool(2, threads);
+  private final ScheduledExecutorService clock = Executors.newScheduledThreadPool(3, threads);
   private final ThreadPoolExecutor questions =
       new ThreadPoolExecutor(
           0, MAX_QUESTIONS, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), threads);
@@ -106,6 +106,9 @@ public final class MachineWatch implements AutoCloseable {
 
   /** The arbiter's last answer; null before the first. */
   private volatile Read read;
+
+  /** The hosts that accepted connections when the arbiter was last overdue. */
+  private volatile Set<String> listening = Set.of();
 
   private final long startNanos = System.nanoTime();
   private final long startMillis = System.currentTimeMillis();
@@ -196,6 +199,9 @@ public final class MachineWatch implements AutoCloseable {
           var unused =
               clock.scheduleWithFixedDelay(
                   () -> readRecords(it), 0, RECORDS_MILLIS, TimeUnit.MILLISECONDS);
+          unused =
+              clock.scheduleWithFixedDelay(
+                  () -> findListening(it), RECORDS_MILLIS, RECORDS_MILLIS, TimeUnit.MILLISECONDS);
         });
     var unused =
         clock.scheduleAtFixedRate(() -> look(listener), 0, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
@@ -208,6 +214,13 @@ public final class MachineWatch implements AutoCloseable {
       readFindings(new Neighbours(from.hosts(), tls, () -> fleet), fleet);
     } catch (IOException | RuntimeException e) {
       // the last answer gets old, and the pages say so
+    }
+  }
+
+  /** Begins at half the time after which the last answer is too old. */
+  private void findListening(Registry hosts) {
+    if (!isFresh(System.nanoTime() + FRESH_NANOS / 2)) {
+      listening = hosts.listening();
     }
   }
 
@@ -325,7 +338,9 @@ public final class MachineWatch implements AutoCloseable {
     boolean wasBlind = blind;
     blind = arbiter.isPresent() && !isFresh(now) && now - startNanos > FRESH_NANOS;
     if (blind && !wasBlind) {
-      events.add(new MachineEvent(millis, MachineEvent.Kind.UNKNOWN, "", Votes.UNKNOWN));
+      events.add(
+          new MachineEvent(
+              millis, MachineEvent.Kind.UNKNOWN, "", votes(now).orElseThrow().unknown()));
     }
     Set<String> listed = new HashSet<>();
     Read last = read;
@@ -357,7 +372,8 @@ public final class MachineWatch implements AutoCloseable {
               replicas.stream()
                   .filter(it -> it.machine().equals(id) && address.toString().equals(it.address()))
                   .findFirst();
-      Checkup checkup = Checkup.of(last.fleet, isFresh(now), last.voting, name, at);
+      Checkup checkup =
+          Checkup.of(last.fleet, isFresh(now), isFresh(now) ? last.voting : listening, name, at);
       Watched watched = listedMachines.computeIfAbsent(name, it -> new Watched(id, now));
       if (checkup.health().level() != Health.Level.SILENT) {
         watched.heardNanos = now;
@@ -406,21 +422,24 @@ public final class MachineWatch implements AutoCloseable {
           "503 Service Unavailable",
           "The machines are UNKNOWN: this host was frozen, and asks them again.\n");
     }
-    boolean fresh = isFresh(System.nanoTime());
-    Read last = read;
-    Optional<Votes> votes =
-        arbiter.map(
-            it ->
-                new Votes(
-                    fresh,
-                    last == null ? 0 : last.voting.size(),
-                    it.hosts().members().size(),
-                    fresh ? HostSummary.ofAll(last.fleet, last.voting) : List.of()));
     List<MachineHistory> all =
         Stream.concat(listedMachines.values().stream(), machines.values().stream())
             .map(it -> it.history)
             .toList();
-    return WatchPages.at(path, all, votes, tls.certificateEnd());
+    return WatchPages.at(path, all, votes(System.nanoTime()), tls.certificateEnd());
+  }
+
+  private Optional<Votes> votes(long now) {
+    boolean fresh = isFresh(now);
+    Read last = read;
+    return arbiter.map(
+        it ->
+            new Votes(
+                fresh,
+                last == null ? 0 : last.voting.size(),
+                it.hosts().members().size(),
+                fresh ? HostSummary.ofAll(last.fleet, last.voting) : List.of(),
+                it.noMajority(listening)));
   }
 
   @Override

@@ -110,7 +110,8 @@ public final class WatchPages {
   private static Page health(List<MachineHistory> machines, Optional<Votes> votes) {
     boolean blind = votes.filter(it -> !it.answers()).isPresent();
     boolean servicesRun = machines.stream().allMatch(it -> it.servicesDown().isEmpty());
-    String text = blind && machines.isEmpty() ? Votes.UNKNOWN + "\n" : sentences(machines);
+    String text =
+        blind && machines.isEmpty() ? votes.orElseThrow().unknown() + "\n" : sentences(machines);
     return Page.text(isWell(machines, votes) && servicesRun ? OK : UNAVAILABLE, text);
   }
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.DurableFile;
 import vmft.core.Sha256;
+import vmft.host.records.Room;
 import vmft.testing.RecordedFolder;
 
 class GuestCacheTest {
@@ -121,7 +122,7 @@ class GuestCacheTest {
 
   @Test
   void fileOfUnknownSizeLeavesTheReserveFree() {
-    AtomicLong free = new AtomicLong(GuestCache.RESERVE_BYTES + 25);
+    AtomicLong free = new AtomicLong(Room.RESERVE_BYTES + 25);
     cache = new GuestCache(folder, MAX_BYTES, free::get);
     DurableFile.Content large =
         copy -> {
@@ -131,7 +132,7 @@ class GuestCacheTest {
           }
         };
     assertThatThrownBy(() -> cache.get(file("kernel"), large)).hasMessageContaining("does not fit");
-    assertThat(free).hasValue(GuestCache.RESERVE_BYTES + 5);
+    assertThat(free).hasValue(Room.RESERVE_BYTES + 5);
     assertThat(folder).isEmptyDirectory();
   }
 

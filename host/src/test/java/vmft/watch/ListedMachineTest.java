@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
@@ -89,7 +90,8 @@ class ListedMachineTest {
             new Health(level, List.of()),
             Optional.of(Reports.replica("a:7200", ReplicaState.PRIMARY, 1))
                 .filter(it -> holder instanceof Holder.Running),
-            Map.of());
+            Map.of(),
+            Set.of());
     return history.update(checkup, true, 0).stream().map(MachineEvent::kind).toList();
   }
 

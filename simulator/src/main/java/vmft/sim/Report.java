@@ -79,6 +79,8 @@ public record Report(
     SERVICE_STOPS,
     /** Machines that were called protected when a host was killed to try that. */
     PROMISES_TRIED,
+    /** Machines whose spares all lost their room or their network, to try what vmft then says. */
+    SPARES_TRIED,
     /** Commands that an operator typed because vmft advised them. */
     ADVICE;
 

@@ -44,12 +44,14 @@ import vmft.tls.TlsSettings;
  *
  * @param holder what the replica at the holder's address has said, if it is one of this machine
  * @param backups the same for the backups, by host
+ * @param voting the hosts that have answered themselves
  */
 public record Checkup(
     MachineRecord machine,
     Health health,
     Optional<ReplicaReport> holder,
-    Map<String, ReplicaReport> backups) {
+    Map<String, ReplicaReport> backups,
+    Set<String> voting) {
   private static final int THREADS = 32;
 
   /**
@@ -91,7 +93,7 @@ public record Checkup(
     backups.forEach((host, it) -> sightings.put(host, sighting(it)));
     Health.Evidence evidence =
         new Health.Evidence(fleet, fresh, voting, holder.map(Checkup::sighting), sightings);
-    return new Checkup(machine, Health.of(machine, evidence), holder, backups);
+    return new Checkup(machine, Health.of(machine, evidence), holder, backups, voting);
   }
 
   /** The first of the backups. */
@@ -162,6 +164,7 @@ public record Checkup(
           .append(machine.backups().size() == 1 ? " follows" : " follow");
     }
     List<String> spares = new ArrayList<>(fleet.spares(machine));
+    spares.retainAll(voting);
     Collections.sort(spares);
     if (!spares.isEmpty() && holder.filter(Checkup::addsBackup).isPresent()) {
       text.append(", ").append(String.join(" or ", spares)).append(" is joining");
@@ -182,6 +185,15 @@ public record Checkup(
 
   private static boolean addsBackup(ReplicaReport live) {
     return live.status().state() == ReplicaState.ADDING_BACKUP || live.status().roster().joining();
+  }
+
+  /** Why hosts are no spares, unless the machine's sentence says that. */
+  public List<String> spareWarnings(Fleet fleet) {
+    String sentence = sentence();
+    return fleet.complaints(machine).stream()
+        .filter(it -> !sentence.contains(it))
+        .map(it -> "for a new replica, " + it)
+        .toList();
   }
 
   /** Empty for a machine without a network. */

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -17,7 +16,6 @@ import vmft.core.VmftException;
 import vmft.host.adapters.RemoteCluster;
 import vmft.host.decisions.Health;
 import vmft.host.decisions.Relief;
-import vmft.host.files.MachineFolder;
 import vmft.host.loops.Notes;
 import vmft.host.loops.Poll;
 import vmft.host.loops.StopOutcome;
@@ -51,7 +49,7 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
   public String protection() throws IOException, InterruptedException {
     Notes notes = new Notes(System::nanoTime, progress);
     Health.Kind before = null;
-    Optional<String> reported = Optional.empty();
+    Set<String> reported = new HashSet<>();
     Instant began = Instant.now();
     long since = System.nanoTime();
     Set<String> done = null;
@@ -68,6 +66,9 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
       Checkup now = Checkup.of(registry, fleet, name);
       Health health = now.health();
       if (health.level() == Health.Level.PROTECTED) {
+        fleet.complaints(now.machine()).stream()
+            .filter(reported::add)
+            .forEach(it -> progress.accept("WARNING: for %s, %s".formatted(name, it)));
         if (now.backups().size() > now.machine().wantedBackups()) {
           progress.accept(
               "%s is to have one backup, so one of its replicas leaves soon.".formatted(name));
@@ -83,7 +84,7 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
       since = gap.kind() == before && !copies ? since : System.nanoTime();
       before = gap.kind();
       if (System.nanoTime() - since >= patience(gap, now, fleet).toNanos()) {
-        throw new VmftException(Failure.FAILED, failure(now, gap, began));
+        throw new VmftException(Failure.FAILED, failure(now, gap));
       }
       Health.Gap cause =
           health.gaps().stream()
@@ -98,15 +99,14 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
       notes.onceItLasts(
           "WAITING for %s: %s"
               .formatted(name, boots ? "a host is about to boot it" : cause.text()));
-      Optional<String> error = lastError(gap, began);
-      if (error.isPresent() && !error.equals(reported)) {
-        reported = error;
-        String limits =
-            registry.hosts().localFolder().isEmpty()
-                ? ""
-                : ". To try with other limits or variables, first: ./vmft stop " + name;
-        progress.accept(
-            "WARNING: the replica of %s says: %s%s".formatted(name, error.get(), limits));
+      for (String complaint : fleet.complaints(now.machine())) {
+        if (reported.add(complaint)) {
+          String limits =
+              registry.hosts().localFolder().isEmpty()
+                  ? ""
+                  : ". To try with other limits or variables, first: ./vmft stop " + name;
+          progress.accept("WARNING: for %s, %s%s".formatted(name, complaint, limits));
+        }
       }
       TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
       if (now.machine().backup().isEmpty()) {
@@ -168,18 +168,11 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
     };
   }
 
-  private String failure(Checkup now, Health.Gap gap, Instant began) {
+  private static String failure(Checkup now, Health.Gap gap) {
     String sentence = now.sentence();
-    return (gap.kind() == Health.Kind.POWER
-            ? sentence
-            : sentence.replaceFirst("\\.$", "") + ". The hosts keep trying.")
-        + lastError(gap, began).map(it -> " Its last replica here said: " + it).orElse("");
-  }
-
-  private Optional<String> lastError(Health.Gap gap, Instant since) {
-    return gap.kind() == Health.Kind.REPLICA
-        ? MachineFolder.lastError(registry.hosts(), name, since)
-        : Optional.empty();
+    return gap.kind() == Health.Kind.POWER
+        ? sentence
+        : sentence.replaceFirst("\\.$", "") + ". The hosts keep trying.";
   }
 
   /** See {@link StopOutcome#await}. */

@@ -19,6 +19,7 @@ import vmft.host.records.Inventory;
 import vmft.host.records.VolumeSetting;
 import vmft.host.volume.EmptyFileSystem;
 import vmft.host.volume.ProvidedImage;
+import vmft.host.volume.Reserve;
 import vmft.host.volume.VolumeFiles;
 import vmft.image.GuestFiles;
 import vmft.machine.MachineConfig;
@@ -143,7 +144,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
       }
       ProvidedImage.requireWhole(sources.volumeContent(), content);
       try (BlockStore copy = FileStore.create(image, content.bytes())) {
-        DiskCopy.copy(content, copy, DiskCopy.Progress.NONE);
+        DiskCopy.copy(content, Reserve.guard(copy, image.getParent()), DiskCopy.Progress.NONE);
       }
     }
   }

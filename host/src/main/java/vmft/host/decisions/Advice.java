@@ -16,20 +16,38 @@ import vmft.host.records.HostDisk;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
+import vmft.host.records.Obstacle;
 import vmft.host.records.Setting;
 import vmft.host.records.StoreRecord;
 import vmft.host.records.TimeSpan;
+import vmft.tas.Majority;
 
 /**
  * What operators read about a machine that does not run, and what they can type. No advice loses
  * data without naming it.
  */
 public final class Advice {
+  /** For a caller that does not know on which hosts the service runs. */
   public static final String NO_MAJORITY =
-      "no majority of the hosts answers; start vmft.service or ./vmft host on each of them. Where it runs, ./vmft doctor checks names, ports and room, and its log names a failing disk."
-          + " If they are lost for good, docs/TROUBLESHOOTING.md has the steps";
+      "no majority of the hosts answers; ./vmft doctor finds those that are down or cut off";
 
   private Advice() {}
+
+  /**
+   * The same with the likely cause.
+   *
+   * @param listening the members whose arbiter accepts connections, as even a starved one does
+   */
+  public static String noMajority(List<String> members, Set<String> listening) {
+    List<String> down = members.stream().filter(it -> !listening.contains(it)).toList();
+    if (Majority.of(members, List.copyOf(listening)).exists()) {
+      return "no majority of the hosts answers in time, although %s accept connections. They may be overloaded, or have a full or failing disk; ./vmft doctor checks room and links"
+          .formatted(String.join(" and ", new TreeSet<>(listening)));
+    }
+    return ("no majority of the hosts answers; start vmft.service or ./vmft host on %s. Where it runs, ./vmft doctor checks names, ports and room, and its log names a failing disk."
+            + " If they are lost for good, docs/TROUBLESHOOTING.md has the steps")
+        .formatted(String.join(" and ", down));
+  }
 
   /** One line for a host that waits. */
   public static String of(NextStep.Reason reason, MachineRecord machine) {
@@ -41,6 +59,7 @@ public final class Advice {
       case STOPPED -> "%s is stopped. To continue it: ./vmft start %1$s".formatted(name);
       case NOT_THIS_HOST -> "this host takes no replica of " + name + " now";
       case SICK_DISK -> "the disk of this host is full, fails or hangs; see ./vmft status";
+      case UNFIT -> "this host cannot take a replica of %s; see ./vmft status".formatted(name);
       case SPARE ->
           "SPARE: the machine runs at %s and has a backup. This host becomes the next one"
               .formatted(host);
@@ -63,15 +82,33 @@ public final class Advice {
 
   /** The same, with what else may help if the arbiter counts on files that this host lacks. */
   public static String of(NextStep.Wait wait, MachineRecord machine, Inventory here) {
-    boolean hasSecondDisk =
-        wait.reason() == NextStep.Reason.NO_CURRENT_COPY
-            && machine.currentCopies().size() > 1
-            && wait.lacksFiles(machine, here);
-    String advice = hasSecondDisk ? otherDisk(machine, here.host()) : of(wait.reason(), machine);
-    return wait.lacksFiles(machine, here)
-        ? "if a disk of this host is not mounted, mount it. If ./vmft recover %s was cut short, repeat it. Otherwise, %s"
-            .formatted(machine.name(), advice)
-        : advice;
+    return wait.missingFiles(machine, here)
+        .flatMap(it -> forMissingFiles(it, machine, here.host()))
+        .orElseGet(() -> of(wait.reason(), machine));
+  }
+
+  /** What to do on a host that has reported missing files; empty for other obstacles. */
+  static Optional<String> forMissingFiles(Obstacle.Kind kind, MachineRecord machine, String host) {
+    String otherwise =
+        switch (kind) {
+          case MISSING_MEMORY -> savedOn(machine);
+          case MISSING_VOLUME ->
+              machine.currentCopies().size() > 1
+                  ? otherDisk(machine, host)
+                  : noCurrentCopy(machine);
+          case MISSING_GUEST -> of(NextStep.Reason.NO_GUEST, machine);
+          default -> null;
+        };
+    return Optional.ofNullable(otherwise)
+        .map(
+            it ->
+                "if a disk of this host is not mounted, mount it. If ./vmft recover %s was cut short, repeat it. Otherwise, %s"
+                    .formatted(machine.name(), it));
+  }
+
+  /** Appends the obstacles of hosts to a statement, if there are any. */
+  public static String withCauses(String statement, List<String> causes) {
+    return causes.isEmpty() ? statement : "%s (%s)".formatted(statement, String.join(". ", causes));
   }
 
   static String off(MachineRecord machine) {
@@ -148,7 +185,7 @@ public final class Advice {
     } else if (up.stream().allMatch(fleet::isDraining)) {
       text = "it continues only on %s, after this there: ./vmft host drain --cancel";
     } else if (machine.isDetached()) {
-      text = "it waits for %s to start it. If that lasts, the log of that host says why";
+      text = "it waits for %s to start it";
     } else {
       text = "to start it, type on %s: ./vmft up %s";
     }

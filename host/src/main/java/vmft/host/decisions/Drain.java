@@ -56,10 +56,15 @@ public record Drain(Fleet fleet, String host) {
     return text.formatted(machine.name(), machine.holder().host(), protection(machine));
   }
 
-  private static String protection(MachineRecord machine) {
-    return machine.backups().isEmpty()
-        ? " It has no backup yet."
-        : " Its backup is on " + String.join(" and ", machine.backupHosts()) + ".";
+  private String protection(MachineRecord machine) {
+    if (!machine.backups().isEmpty()) {
+      return " Its backup is on " + String.join(" and ", machine.backupHosts()) + ".";
+    }
+    String what =
+        fleet.candidates(machine).isEmpty()
+            ? " It is NOT PROTECTED, because no host can take a backup"
+            : " It has no backup yet";
+    return Advice.withCauses(what, fleet.obstacles(machine)) + ".";
   }
 
   /**
@@ -86,11 +91,15 @@ public record Drain(Fleet fleet, String host) {
           .orElse(name + " runs again.");
     }
     if (keepers.candidates().isEmpty()) {
-      return "WARNING: " + Advice.keptOnlyOn(host, name);
+      return "WARNING: "
+          + Advice.withCauses(Advice.keptOnlyOn(host, name), fleet.complaints(fleet.machine(name)));
     }
     throw new VmftException(
         Failure.FAILED,
-        "only %s has the data of %s, and %s has not fetched it yet; see the log of that host, and repeat this command"
-            .formatted(host, name, keepers.candidates().get(0)));
+        Advice.withCauses(
+                "only %s has the data of %s, and %s has not fetched it yet"
+                    .formatted(host, name, keepers.candidates().get(0)),
+                fleet.complaints(fleet.machine(name)))
+            + ". Repeat this command later");
   }
 }

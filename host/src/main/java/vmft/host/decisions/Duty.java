@@ -8,7 +8,6 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Fleet;
-import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
 
@@ -133,9 +132,7 @@ public enum Duty {
   /** Without a spare host the replica stays, because it still protects the machine's memory. */
   private static Duty leavingDisk(Fleet fleet, MachineRecord machine, ReplicaState state) {
     List<String> able =
-        fleet.candidates(machine).stream()
-            .filter(it -> fleet.host(it).filter(HostRecord::takesReplicas).isPresent())
-            .toList();
+        fleet.candidates(machine).stream().filter(it -> fleet.isFit(it, machine)).toList();
     List<String> backups = machine.backupHosts();
     if (backups.size() < 2 && backups.containsAll(able)) {
       return CONTINUE;

@@ -17,12 +17,15 @@ import vmft.host.records.BrokenLink;
 import vmft.host.records.Copies;
 import vmft.host.records.Copy;
 import vmft.host.records.Description.Wanted;
+import vmft.host.records.Fitness;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
+import vmft.host.records.Obstacle;
+import vmft.host.records.Obstacle.Effect;
 import vmft.host.records.Reach;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
@@ -96,7 +99,8 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
    * All that an observer knows.
    *
    * @param fresh whether the arbiter has answered within the last seconds
-   * @param voting the hosts whose part of the arbiter runs
+   * @param voting the hosts whose part of the arbiter runs; unless it is fresh, those that accept
+   *     connections
    * @param holder the replica at the holder's address, if it answers
    * @param backups the same for the backups, by host
    */
@@ -105,7 +109,16 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
       boolean fresh,
       Set<String> voting,
       Optional<Sighting> holder,
-      Map<String, Sighting> backups) {}
+      Map<String, Sighting> backups) {
+    List<String> members() {
+      return fleet.hosts().stream().map(HostRecord::name).toList();
+    }
+
+    /** An observer cannot ask a host beyond a broken link, so the host's record has to do. */
+    boolean votes(HostRecord host) {
+      return voting.contains(host.name()) || (host.votes() && fleet.hasBrokenLink(host.name()));
+    }
+  }
 
   /** How many hosts may fail at once, whichever they are. Their votes count, too. */
   @JsonProperty
@@ -159,7 +172,7 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
     }
     List<Gap> gaps = new ArrayList<>();
     if (!seen.fresh()) {
-      gaps.add(new Gap(Kind.ARBITER, Advice.NO_MAJORITY));
+      gaps.add(new Gap(Kind.ARBITER, Advice.noMajority(seen.members(), seen.voting())));
     }
     Optional<Sighting> live =
         Stream.concat(seen.holder().stream(), seen.backups().values().stream())
@@ -181,6 +194,11 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
     }
     if (seen.fresh()) {
       brokenLinks(machine, seen.fleet()).ifPresent(gaps::add);
+      gaps.stream()
+          .map(Gap::kind)
+          .filter(it -> it == Kind.REPLICA || it == Kind.BACKUP)
+          .findFirst()
+          .ifPresent(kind -> gaps.addAll(causes(kind, machine, seen)));
     }
     gaps.addAll(hostDisks(machine, seen.fleet(), !gaps.isEmpty()));
     gaps.sort(Comparator.comparing(Gap::kind));
@@ -189,6 +207,28 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
         List.copyOf(gaps),
         live.flatMap(
             it -> new SecondFailure(new Inspection(machine, seen, it, List.of())).limit()));
+  }
+
+  /** What keeps the hosts that are up from giving a machine the replica that it lacks. */
+  private static List<Gap> causes(Kind kind, MachineRecord machine, Evidence seen) {
+    List<Gap> causes = new ArrayList<>();
+    for (HostRecord host : seen.fleet().hosts()) {
+      Fitness fitness = new Fitness(host, machine);
+      Optional<Obstacle> own = fitness.reported().filter(it -> it.effect() == Effect.RETRIES);
+      // A witness or a host that is short of memory still starts a machine whose data it has.
+      Optional<String> cause =
+          kind == Kind.REPLICA && own.isPresent()
+              ? Optional.of(
+                  host.name()
+                      + " "
+                      + own.get().text()
+                      + Advice.forMissingFiles(own.get().kind(), machine, host.name())
+                          .map(". There: "::concat)
+                          .orElse(""))
+              : fitness.complaint();
+      cause.filter(it -> seen.votes(host)).ifPresent(it -> causes.add(new Gap(kind, it)));
+    }
+    return causes;
   }
 
   /** For a machine without a live replica: the winner of its term was a backup a moment ago. */

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import vmft.host.records.Fitness;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
@@ -51,6 +52,10 @@ public record HostSummary(
   private static String problems(HostRecord host, Fleet fleet) {
     List<String> problems = new ArrayList<>();
     host.disk().filter(HostDisk::isSick).ifPresent(it -> problems.add(it.describe(host.name())));
+    for (String name : fleet.names()) {
+      Fitness fitness = new Fitness(host, fleet.machine(name));
+      fitness.complaint().ifPresent(it -> problems.add("for %s, %s".formatted(name, it)));
+    }
     fleet.brokenLinks().stream()
         .filter(it -> it.endsAt(host.name()))
         .forEach(it -> problems.add("a broken link " + it));

@@ -153,7 +153,11 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     if (machine.described().filter(Description::detached).isEmpty()) {
       return "To protect it, type on another host: ./vmft up " + machine.name();
     }
-    List<String> candidates = seen.fleet().candidates(machine);
+    // The record of a host that has just died is still fresh.
+    List<String> candidates =
+        seen.fleet().candidates(machine).stream()
+            .filter(it -> votes(seen.fleet().host(it).orElseThrow()))
+            .toList();
     if (!candidates.isEmpty()) {
       // A record from before the takeover would offer the host that has taken over.
       return "It gets a backup on "
@@ -170,13 +174,24 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
             host ->
                 "To get a backup on %s, type there: ./vmft host drain --cancel"
                     .formatted(host.name()))
-        .orElse(
-            "No other host is up, takes machines, and has the memory and a working disk; start vmft.service or ./vmft host on one");
+        .orElseGet(this::withoutCandidate);
+  }
+
+  /** The obstacles of the hosts that are up follow as gaps of their own. */
+  private String withoutCandidate() {
+    List<String> down =
+        seen.fleet().hosts().stream()
+            .filter(it -> !votes(it) && it.facts().filter(HostFacts::witness).isEmpty())
+            .map(HostRecord::name)
+            .filter(it -> !it.equals(machine.holder().host()))
+            .toList();
+    return "No other host can take a backup"
+        + (down.isEmpty() ? "" : " until %s returns".formatted(String.join(" or ", down)));
   }
 
   /** A replica that loses its partner's host needs a majority without that host. */
   private void votes() {
-    List<String> members = seen.fleet().hosts().stream().map(HostRecord::name).toList();
+    List<String> members = seen.members();
     List<String> voting =
         seen.fleet().hosts().stream().filter(this::votes).map(HostRecord::name).toList();
     Majority majority = Majority.of(members, voting);
@@ -210,17 +225,30 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     } else {
       add(
           Kind.SPARE_VOTE,
-          "%s not vote, so no further host may fail. Start vmft.service or ./vmft host there."
-              + " If it is lost, type ./vmft host remove %s, and then add a new host",
+          "%s not vote, so no further host may fail. %s",
           String.join(" and ", silent) + (silent.size() == 1 ? " does" : " do"),
-          silent.get(0));
+          howToRegainVote(silent));
     }
   }
 
-  /** An observer cannot ask a host beyond a broken link, so the host's record has to do. */
+  private String howToRegainVote(List<String> silent) {
+    List<String> down = silent.stream().filter(it -> !seen.fleet().isUp(it)).toList();
+    if (down.isEmpty()) {
+      return "It has just started or failed, or is overloaded";
+    }
+    String where = down.equals(silent) ? "there" : "on " + String.join(" and ", down);
+    return down.stream()
+        .filter(it -> !seen.fleet().isDraining(it))
+        .findFirst()
+        .map(
+            it ->
+                "Start vmft.service or ./vmft host %s. If it is lost, type ./vmft host remove %s, and then add a new host"
+                    .formatted(where, it))
+        .orElse("After the maintenance, start vmft.service or ./vmft host " + where);
+  }
+
   boolean votes(HostRecord host) {
-    return seen.voting().contains(host.name())
-        || (host.votes() && seen.fleet().hasBrokenLink(host.name()));
+    return seen.votes(host);
   }
 
   private void services(Blueprint blueprint) {

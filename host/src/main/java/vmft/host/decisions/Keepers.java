@@ -12,12 +12,14 @@ import vmft.host.records.Copies.Rank;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
+import vmft.host.records.Fitness;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
 import vmft.host.records.Inventory;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
+import vmft.host.records.Obstacle;
 
 /**
  * Decides which hosts keep a machine that does not run. Its last replica leaves one copy. Another
@@ -97,6 +99,15 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
     return host.takesReplicas() && !waitsForHost && (followed || description.detached());
   }
 
+  /** A keeper only stores the machine, so other obstacles do not exclude it. */
+  private boolean hasRoom(HostRecord host, Blueprint blueprint) {
+    return host.disk().filter(it -> it.isAlmostFullFor(blueprint)).isEmpty()
+        && new Fitness(host, machine)
+            .reported()
+            .filter(it -> it.kind() == Obstacle.Kind.ROOM)
+            .isEmpty();
+  }
+
   /** Whether the backup has left this host, and the last replica is about to be saved. */
   public boolean isAboutToNeed(String host) {
     return machine.state() == MachineState.RUNNING
@@ -130,8 +141,7 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
     Description description = machine.description().orElseThrow();
     return fleet.hosts().stream()
         .filter(it -> it.filesAt().isPresent() && isEligible(it, description))
-        .filter(
-            it -> it.disk().filter(disk -> disk.isAlmostFullFor(description.blueprint())).isEmpty())
+        .filter(it -> hasRoom(it, description.blueprint()))
         .map(HostRecord::name)
         .filter(it -> !hosts().contains(it))
         .sorted(
@@ -215,9 +225,8 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
         };
     return Optional.of(
         count
-            + candidates().stream()
-                .findFirst()
-                .map("; %s is to fetch one."::formatted)
-                .orElse("."));
+            + candidates().stream().findFirst().map("; %s is to fetch one"::formatted).orElse("")
+            + (places.size() == 1 ? Advice.withCauses("", fleet.complaints(machine)) : "")
+            + ".");
   }
 }

@@ -6,6 +6,7 @@ import vmft.host.records.Copy;
 import vmft.host.records.Inventory;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.Obstacle;
 import vmft.host.records.ProgressRecord;
 import vmft.host.records.Records.Reliance;
 
@@ -61,14 +62,20 @@ public sealed interface NextStep {
   record Wait(Reason reason) implements NextStep {
     /** Whether the arbiter counts on this host, which has lost what it needs. */
     public boolean lacksFiles(MachineRecord machine, Inventory here) {
+      return missingFiles(machine, here).isPresent();
+    }
+
+    /** Which files those are. */
+    public Optional<Obstacle.Kind> missingFiles(MachineRecord machine, Inventory here) {
+      boolean isKeeper = machine.keepers().contains(here.host());
       boolean hasCopy = Copy.on(here.host(), machine.currentCopies()).isPresent();
       boolean hasStore = here.currentStore(machine).isPresent();
       return switch (reason) {
-        case SAVED_ELSEWHERE -> machine.keepers().contains(here.host());
-        case NO_CURRENT_COPY -> hasCopy;
-        case NO_GUEST -> hasCopy || hasStore || machine.keepers().contains(here.host());
-
-        default -> false;
+        case SAVED_ELSEWHERE -> Optional.of(Obstacle.Kind.MISSING_MEMORY).filter(it -> isKeeper);
+        case NO_CURRENT_COPY -> Optional.of(Obstacle.Kind.MISSING_VOLUME).filter(it -> hasCopy);
+        case NO_GUEST ->
+            Optional.of(Obstacle.Kind.MISSING_GUEST).filter(it -> hasCopy || hasStore || isKeeper);
+        default -> Optional.empty();
       };
     }
   }
@@ -83,6 +90,8 @@ public sealed interface NextStep {
     NOT_THIS_HOST,
     /** This host's disk is full, fails or hangs. */
     SICK_DISK,
+    /** This host has reported an obstacle that excludes it. */
+    UNFIT,
     /** The machine has a backup, or is getting one. */
     SPARE,
     PROTECTION_OFF,

@@ -11,6 +11,7 @@ import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Copies;
 import vmft.host.records.Copy;
 import vmft.host.records.Description.Wanted;
+import vmft.host.records.Fitness;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
@@ -19,6 +20,7 @@ import vmft.host.records.Inventory;
 import vmft.host.records.KnownCopy;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
+import vmft.host.records.Obstacle;
 import vmft.host.records.Records.Reliance;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
@@ -114,7 +116,25 @@ public record Placement(
             () ->
                 waitIf(
                     host.flatMap(HostRecord::disk).filter(HostDisk::isUnusable).isPresent(),
-                    Reason.SICK_DISK));
+                    Reason.SICK_DISK))
+        .or(() -> waitIf(hasReported(Obstacle.Kind.NETWORK), Reason.UNFIT));
+  }
+
+  private Optional<Fitness> fitness() {
+    return fleet.fitness(here.host(), machine);
+  }
+
+  private boolean hasReported(Obstacle.Kind kind) {
+    return fitness().flatMap(Fitness::reported).filter(it -> it.kind() == kind).isPresent();
+  }
+
+  /** Free memory does not count, because the process that asks here has taken some of it. */
+  private boolean cannotJoin() {
+    return hasReported(Obstacle.Kind.ROOM)
+        || fitness()
+            .flatMap(Fitness::obstacle)
+            .filter(it -> it.kind().isReported() && it.effect() == Obstacle.Effect.EXCLUDES)
+            .isPresent();
   }
 
   /** A witness starts a machine whose data it has, because that would be stranded otherwise. */
@@ -135,6 +155,9 @@ public record Placement(
     if (status.protectionOff()) {
       return new Wait(Reason.PROTECTION_OFF);
     }
+    if (cannotJoin()) {
+      return new Wait(Reason.UNFIT);
+    }
     // A replica of another term is not the holder, so this host's copy may still be current.
     if (!needsBackup(fleet, machine, status) || status.term() != machine.term()) {
       return new Wait(Reason.SPARE);
@@ -145,13 +168,13 @@ public record Placement(
     }
     String slow = status.roster().slowHost();
     int place =
-        (second ? fleet.spares(machine) : fleet.candidates(machine))
+        (second ? fleet.candidatesForSecond(machine) : fleet.candidates(machine))
             .stream().sorted(Comparator.comparing(slow::equals)).toList().indexOf(here.host());
     boolean isFavoured =
         !here.copies().isEmpty()
             && !slow.equals(here.host())
             && !fleet.hasBrokenLink(here.host())
-            && fleet.host(here.host()).filter(HostRecord::hasSickDisk).isEmpty();
+            && fleet.isFit(here.host(), machine);
     Duration turn = waitForRecentCopy(slow).plus(JOIN.multipliedBy(isFavoured ? 0 : place));
     boolean inTurn = place >= 0 && vacant.compareTo(turn) >= 0;
     return invited || inTurn
@@ -182,6 +205,7 @@ public record Placement(
             .map(KnownCopy::copy)
             .flatMap(it -> fleet.host(it.host()))
             .filter(it -> !it.name().equals(here.host()) && !it.isDraining() && !it.hasSickDisk())
+            .filter(it -> it.present().isEmpty() || fleet.isFit(it.name(), machine))
             .filter(it -> !it.name().equals(slowHost) && !fleet.hasBadLink(it.name()))
             .filter(it -> it.silence().compareTo(copy) < 0)
             .isPresent();
@@ -204,8 +228,7 @@ public record Placement(
     boolean follows =
         keepers.stream()
             .findFirst()
-            .flatMap(fleet::host)
-            .filter(it -> !it.name().equals(here.host()) && it.takesReplicas())
+            .filter(it -> !it.equals(here.host()) && fleet.isFit(it, machine))
             .isPresent();
     return startAfter(
         follows ? RECOVERY : Duration.ZERO, new Start(volume(), true, Reliance.DESCRIPTION));

@@ -80,21 +80,20 @@ public record Relief(
   /** Let the live replica continue without one of its two backups. */
   public record Dismiss(Roster.Entry backup) implements Step {}
 
-  /** Why no further backup could join, as far as the records show; a few words. */
+  /** Why no further backup could join, as far as the records show. */
   public static Optional<String> obstacle(Fleet fleet, MachineRecord machine) {
     boolean hasSpare =
         fleet.spares(machine).stream()
-            .flatMap(it -> fleet.host(it).stream())
-            .anyMatch(
-                it ->
-                    it.takesReplicas()
-                        && !fleet
-                            .brokenLinks()
-                            .contains(BrokenLink.between(it.name(), machine.holder().host())));
+            .map(it -> BrokenLink.between(it, machine.holder().host()))
+            .anyMatch(it -> !fleet.brokenLinks().contains(it));
     return fleet
         .oldHost()
         .map("%s runs release 1.0.0 or earlier, which allows only one backup"::formatted)
-        .or(() -> Optional.of("no other host is free").filter(it -> !hasSpare));
+        .or(() -> hasSpare ? Optional.empty() : explained("no other host is free", fleet, machine));
+  }
+
+  private static Optional<String> explained(String what, Fleet fleet, MachineRecord machine) {
+    return Optional.of(Advice.withCauses(what, fleet.obstacles(machine)));
   }
 
   /** The same with what the live replica knows. */
@@ -113,7 +112,10 @@ public record Relief(
     return obstacle(fleet, machine)
         .or(() -> ofRelease)
         .or(() -> Optional.ofNullable(live.weakness()))
-        .or(() -> Optional.of("no spare has joined in time").filter(it -> hasSoughtInVain()));
+        .or(
+            () ->
+                explained("no spare has joined in time", fleet, machine)
+                    .filter(it -> hasSoughtInVain()));
   }
 
   public boolean hasSoughtInVain() {

@@ -4,6 +4,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.host.records.Copies;
+import vmft.host.records.Copy;
+import vmft.host.records.Fleet;
 import vmft.host.records.Fork;
 import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
@@ -53,6 +55,26 @@ public record Retention(MachineRecord machine, String host) {
     return fork()
         .filter(fork -> fork.from().isBehind(left))
         .map(fork -> "it may be newer than the copy from which the machine has started");
+  }
+
+  /**
+   * Whether this host gives up a copy that a failed join or fetch has left half done. It keeps that
+   * copy while the next attempt can continue it, or while it may have blocks that no other has.
+   *
+   * @param damagedBlocks of the live replica's volume
+   */
+  public boolean givesUpHalfCopy(Fleet fleet, NextStep step, long damagedBlocks) {
+    boolean isUseless =
+        step instanceof NextStep.Wait wait
+            && switch (wait.reason()) {
+              case UNFIT, SICK_DISK, PROTECTION_OFF, STOPPED, OFF -> true;
+              case SPARE, NOT_THIS_HOST -> fleet.hasAllBackups(machine);
+              default -> false;
+            };
+    return isUseless
+        && damagedBlocks == 0
+        && Copy.on(host, machine.currentCopies()).isEmpty()
+        && machine.currentCopies().stream().anyMatch(it -> fleet.isUp(it.host()));
   }
 
   /** Whether this host's files are from a term that the present arbiter has not witnessed. */

@@ -9,6 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.host.doctor.HostReport.Link;
 import vmft.host.doctor.HostReport.Step;
+import vmft.host.records.Fleet;
 
 /** Judges what an {@link Examination} has found. All maps have the names of hosts as their keys. */
 public final class Diagnosis {
@@ -73,6 +74,19 @@ public final class Diagnosis {
             topic("room", "each host has free memory and disk space", room()))
         .flatMap(List::stream)
         .toList();
+  }
+
+  /** Whether each host could take each machine; empty without machines. */
+  public static List<Line> spares(Fleet fleet) {
+    List<Line> problems = new ArrayList<>();
+    for (String name : fleet.names()) {
+      for (String complaint : fleet.complaints(fleet.machine(name))) {
+        problems.add(new Line(Verdict.PROBLEM, "spares", "for %s, %s".formatted(name, complaint)));
+      }
+    }
+    return problems.isEmpty() && !fleet.names().isEmpty()
+        ? List.of(new Line(Verdict.OK, "spares", "no host that is up refuses a machine"))
+        : problems;
   }
 
   private List<Line> topic(String topic, String ifWell, List<String> problems) {

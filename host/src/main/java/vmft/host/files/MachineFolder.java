@@ -10,7 +10,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -36,6 +35,7 @@ import vmft.json.Json;
 import vmft.store.StoreEnd;
 import vmft.store.StoreException;
 import vmft.store.StoreFolder;
+import vmft.store.linux.FileSpace;
 import vmft.tls.Hosts;
 
 /**
@@ -72,7 +72,6 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   private static final String INCOMPLETE = "incomplete";
   private static final String MEMORY = "memory";
   private static final String BLUEPRINT = "blueprint.json";
-  private static final String ERROR = "vmft: ";
   private static final long MAX_LOG_BYTES = 1 << 20;
 
   /** Several hosts may share a user's folder, as on one computer. */
@@ -174,35 +173,32 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     return log();
   }
 
-  /** The last line of the log that has a word; empty if there is none. */
+  /** The last line of the log that has a word, without the program's name; else empty. */
   public String lastWords() {
     try {
       return new String(Files.readAllBytes(log()), UTF_8)
           .lines()
           .filter(line -> line.chars().anyMatch(Character::isLetter))
-          .reduce("", (earlier, later) -> later);
+          .reduce("", (earlier, later) -> later)
+          .replaceFirst("^vmft: (WARNING: )?", "");
     } catch (IOException e) {
       return "";
     }
   }
 
-  /**
-   * The error or warning with which the last replica of a machine has ended on this computer.
-   *
-   * @param since older ones do not count
-   */
-  public static Optional<String> lastError(Hosts hosts, String machine, Instant since) {
-    Stream<Path> folders =
-        hosts.localFolder().isEmpty()
-            ? Stream.of(ofHost(hosts))
-            : hosts.members().stream().map(it -> ofHost(hosts).resolveSibling(it.name()));
-    return folders
-        .map(it -> new MachineFolder(hosts.self(), it.resolve(MACHINE + machine)))
-        .max(Comparator.comparingLong(it -> it.log().toFile().lastModified()))
-        .filter(it -> it.log().toFile().lastModified() >= since.toEpochMilli())
-        .map(MachineFolder::lastWords)
-        .filter(line -> line.startsWith(ERROR))
-        .map(line -> line.substring(ERROR.length()).replaceFirst("^WARNING: ", ""));
+  @Override
+  public long freeBytes() {
+    return (exists() ? path : path.getParent()).toFile().getUsableSpace();
+  }
+
+  @Override
+  public long occupiedBytes(Blueprint blueprint, Item item, String id) throws IOException {
+    Path top = path(blueprint, item, id);
+    long bytes = FileSpace.bytesOf(top);
+    for (String file : Files.isDirectory(top) ? names(top, "", "") : List.<String>of()) {
+      bytes += FileSpace.bytesOf(top.resolve(file));
+    }
+    return bytes;
   }
 
   @Override

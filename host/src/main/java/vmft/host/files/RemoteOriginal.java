@@ -31,6 +31,7 @@ import vmft.host.volume.ProgressFile;
 import vmft.host.volume.RemoteSource;
 import vmft.host.volume.Repairs;
 import vmft.host.volume.ReplacedBlocks;
+import vmft.host.volume.Reserve;
 import vmft.host.volume.VolumeFiles;
 import vmft.host.volume.VolumeQuestion;
 import vmft.json.Json;
@@ -48,9 +49,6 @@ import vmft.volume.Revision;
 /** The files that the {@link CopyServer} of another host has listed. */
 public final class RemoteOriginal implements Original {
   private static final int MAX_LISTING_BYTES = 8 << 20;
-
-  /** Stays free, because the arbiter often shares the disk. */
-  private static final long RESERVE_BYTES = 64L << 20;
 
   private static final Pattern NAME = Pattern.compile("(store/|guest/)?\\w[\\w.-]{0,199}");
 
@@ -235,9 +233,6 @@ public final class RemoteOriginal implements Original {
   }
 
   private void requireRoom(long bytes) throws IOException {
-    if (folder.path().toFile().getUsableSpace() - RESERVE_BYTES < bytes) {
-      throw new IOException(
-          "a copy of %s does not fit into %s; make room there".formatted(machine, folder.path()));
-    }
+    Reserve.require(folder.path(), bytes);
   }
 }

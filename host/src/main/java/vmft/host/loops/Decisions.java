@@ -17,10 +17,10 @@ import vmft.host.records.Fleet;
 import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.Obstacle;
 import vmft.host.records.Progress;
-import vmft.host.records.Reach;
 import vmft.host.records.Records.Reliance;
-import vmft.host.records.VolumeReport;
+import vmft.host.records.Room;
 import vmft.replica.ReplicaStatus;
 import vmft.tas.Reached;
 
@@ -35,14 +35,15 @@ public interface Decisions {
   /** See {@link Placement} for the two flags. */
   default NextStep nextStep(Observation seen, Inventory local, boolean invited, boolean leaving) {
     Optional<ReplicaStatus> live = seen.holder().map(ReplicaReport::status);
-    long used =
-        seen.holder()
-            .map(ReplicaReport::reach)
-            .map(Reach::volume)
-            .map(VolumeReport::usedBytes)
-            .orElse(0L);
     return new Placement(
-            seen.fleet(), seen.machine(), local, live, seen.vacant(), used, invited, leaving)
+            seen.fleet(),
+            seen.machine(),
+            local,
+            live,
+            seen.vacant(),
+            seen.usedBytes(),
+            invited,
+            leaving)
         .nextStep();
   }
 
@@ -56,6 +57,14 @@ public interface Decisions {
 
   default Optional<String> reasonToKeep(Retention retention, long recordedTerm, Progress left) {
     return retention.reasonToKeep(recordedTerm, left);
+  }
+
+  default Optional<Obstacle> obstacleToJoin(Room room, long neededBytes) {
+    return room.obstacleTo(neededBytes);
+  }
+
+  default boolean givesUpHalfCopy(Retention retention, Observation seen, NextStep step) {
+    return retention.givesUpHalfCopy(seen.fleet(), step, seen.damagedBlocks());
   }
 
   default Duty duty(Fleet fleet, MachineRecord machine, Duty.Replica replica) {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import vmft.host.decisions.NextStep;
 import vmft.host.decisions.Retention;
 import vmft.host.loops.MachineFiles.Item;
 import vmft.host.records.Blueprint;
@@ -205,6 +206,28 @@ public final class Disposal {
         files.delete(blueprint, Item.SAVED, id);
       }
     }
+  }
+
+  /** Gives back the room that a failed join or fetch has taken, once {@link Retention} agrees. */
+  static void deleteHalfCopy(Context context, MachineFiles files, Observation seen, NextStep step)
+      throws IOException {
+    Blueprint blueprint = seen.blueprint();
+    Retention retention = new Retention(seen.machine(), files.host());
+    if (!context.decisions().givesUpHalfCopy(retention, seen, step)) {
+      return;
+    }
+    List<String> volumes = files.halfCopies(blueprint);
+    if (volumes.isEmpty()
+        || context
+            .decisions()
+            .reasonToKeep(retention, files.recordedTerm(blueprint), Progress.NONE)
+            .isPresent()) {
+      return;
+    }
+    for (String id : volumes) {
+      files.delete(blueprint, Item.COPY, id);
+    }
+    context.note("This host has deleted its unfinished copy of %s.", seen.machine().name());
   }
 
   // ---- the proof is an operator's command ------------------------------------------------------

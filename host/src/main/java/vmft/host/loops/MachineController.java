@@ -15,6 +15,7 @@ import vmft.host.decisions.NextStep.Wait;
 import vmft.host.decisions.Transition;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
+import vmft.host.records.Fitness;
 import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
@@ -236,7 +237,13 @@ public final class MachineController {
       return Promise.done();
     }
     Promise<Void> tidy =
-        context.loop().run(() -> Disposal.deleteRemoved(files, machine.description().get()));
+        context
+            .loop()
+            .run(
+                () -> {
+                  Disposal.deleteRemoved(files, machine.description().get());
+                  Disposal.deleteHalfCopy(context, files, seen, step);
+                });
     ClusterClient cluster = context.cluster();
     if (step instanceof NextStep.Report report) {
       Write progress = cluster.records().progress(machine.name(), report.record());
@@ -281,7 +288,13 @@ public final class MachineController {
     if (!invited && !wait.isPending()) {
       return Promise.of(IDLE);
     }
-    String why = Advice.of(wait, seen.machine(), local);
+    String why =
+        seen.fleet()
+            .fitness(files.host(), seen.machine())
+            .flatMap(Fitness::complaint)
+            .filter(it -> wait.reason() == Reason.UNFIT)
+            .map(it -> "for %s, %s".formatted(name, it))
+            .orElseGet(() -> Advice.of(wait, seen.machine(), local));
     if (wait.reason() == Reason.OFF && !seen.machine().hasUnfinishedBoot()) {
       context.log().accept(why);
       return Promise.of(IDLE);
@@ -292,6 +305,7 @@ public final class MachineController {
       notes.onceItLasts("WAITING: " + why);
     }
     if (wait.reason() == Reason.NOT_DESCRIBED
+        || wait.reason() == Reason.UNFIT
         || seen.holder().filter(it -> it.status().isProtected()).isEmpty()) {
       poll = Collections.min(List.of(poll.multipliedBy(2), POLL));
       return pause(poll);

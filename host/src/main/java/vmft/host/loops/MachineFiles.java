@@ -17,6 +17,7 @@ import vmft.host.records.Description;
 import vmft.host.records.Inventory;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.Progress;
+import vmft.host.records.Room;
 
 /**
  * The files that one host keeps of one machine. Methods that throw {@link IOException} block, so
@@ -59,6 +60,12 @@ public interface MachineFiles {
 
   /** Returns ids, the newest first. */
   List<String> list(Blueprint blueprint, Item item) throws IOException;
+
+  /** Of the disk. */
+  long freeBytes() throws IOException;
+
+  /** What an item takes on the disk. */
+  long occupiedBytes(Blueprint blueprint, Item item, String id) throws IOException;
 
   /** Makes durable what it returns. {@link Progress#NONE} if the item is missing or unreadable. */
   Progress progress(Blueprint blueprint, Item item, String id) throws IOException;
@@ -158,6 +165,27 @@ public interface MachineFiles {
   default boolean isTorn(Blueprint blueprint, Copy copy) throws IOException {
     return isIncomplete(blueprint, copy)
         && progress(blueprint, Item.COPY, copy.id()).equals(Progress.NONE);
+  }
+
+  /** The ids of the volumes from which nothing can start, because their copying was cut short. */
+  default List<String> halfCopies(Blueprint blueprint) throws IOException {
+    List<String> ids = new ArrayList<>();
+    for (String id : list(blueprint, Item.COPY)) {
+      if (isTorn(blueprint, new Copy(host(), id))) {
+        ids.add(id);
+      }
+    }
+    return ids;
+  }
+
+  default Room room(Blueprint blueprint) throws IOException {
+    long held = 0;
+    for (Item item : Item.values()) {
+      for (String id : list(blueprint, item)) {
+        held += occupiedBytes(blueprint, item, id);
+      }
+    }
+    return new Room(freeBytes(), held);
   }
 
   /** What this host has of each life, if that is more than the guest. */

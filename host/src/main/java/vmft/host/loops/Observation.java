@@ -8,6 +8,8 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.Reach;
+import vmft.host.records.VolumeReport;
 import vmft.host.records.Watch;
 
 /**
@@ -31,6 +33,24 @@ public record Observation(
 
   public Blueprint blueprint() {
     return description().blueprint();
+  }
+
+  /** Of the running machine's volume; 0 if that is unknown. */
+  long usedBytes() {
+    return holder.map(Observation::usedBytes).orElse(0L);
+  }
+
+  static long usedBytes(ReplicaReport live) {
+    return volume(live).map(VolumeReport::usedBytes).orElse(0L);
+  }
+
+  /** Of that volume. */
+  long damagedBlocks() {
+    return holder.flatMap(Observation::volume).map(VolumeReport::damagedBlocks).orElse(0L);
+  }
+
+  private static Optional<VolumeReport> volume(ReplicaReport replica) {
+    return Optional.ofNullable(replica.reach()).map(Reach::volume);
   }
 
   /** The same once every host has had its turn to become the backup. */

@@ -147,7 +147,7 @@ public final class ReliefController {
     sought = last == Plain.SEEK && !live.roster().joining() ? sought.plus(passed) : sought;
     if (last == Plain.SEEK && wasJoining && live.roster().hasRoomForSecond()) {
       sought = sought.plus(Relief.FAILED_JOIN);
-      context.note("A spare could not join %s; the log of its host says why.", name);
+      context.note("A spare could not join %s; ./vmft status says why.", name);
     }
     wasJoining = live.roster().joining();
     doubled = live.roster().backups().size() > 1 ? doubled.plus(passed) : Duration.ZERO;

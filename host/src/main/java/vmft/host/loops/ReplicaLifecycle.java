@@ -23,8 +23,10 @@ import vmft.host.records.Copy;
 import vmft.host.records.Fork;
 import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.Obstacle;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Records.Write;
+import vmft.host.records.Room;
 import vmft.host.records.StoreRecord;
 import vmft.host.records.StoreRecord.State;
 import vmft.log.Invariants;
@@ -177,6 +179,7 @@ public final class ReplicaLifecycle {
   public void load(Loader loader) throws IOException {
     if (step instanceof Join join) {
       loader.fetch(join.live());
+      requireRoom();
       if (blueprint.storage() == Storage.COPIES) {
         copy = Optional.of(new Copy(files.host(), cluster.newId()));
       }
@@ -194,6 +197,16 @@ public final class ReplicaLifecycle {
       recover(loader);
     }
     label = new VolumeLabel(context.loop(), files, blueprint, copy);
+  }
+
+  /** The host's last report may be older than the volume's growth. */
+  private void requireRoom() throws IOException {
+    long needed = Room.neededBy(blueprint, seen.usedBytes());
+    Optional<Obstacle> obstacle = context.decisions().obstacleToJoin(files.room(blueprint), needed);
+    if (obstacle.isPresent()) {
+      throw new IOException(
+          "cannot join %s: %s %s".formatted(name(), files.host(), obstacle.get().text()));
+    }
   }
 
   private void recover(Loader loader) throws IOException {

@@ -19,6 +19,7 @@ import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.Obstacle;
 import vmft.log.Invariants;
 
 /**
@@ -41,10 +42,8 @@ public final class Supervisor {
   private static final int SIGNALS = 128;
 
   /** The folders and processes of this host. */
-  public interface Host {
+  public interface Host extends Surveyor.Host {
     int processors();
-
-    MachineFiles files(String machine);
 
     /** The machines that have a store here, and whose replicas the supervisor starts. */
     List<String> storedMachines() throws IOException;
@@ -57,8 +56,11 @@ public final class Supervisor {
     /** Empty while it runs. */
     OptionalInt exitCode();
 
-    /** Where its log is and how that ends, for the operator. It may block. */
-    String lastOutput();
+    /** Where its output is, for the operator. */
+    String log();
+
+    /** Its last line, without the program's name. It may block. */
+    String lastWords();
   }
 
   /** What a replica has to know at once. */
@@ -67,10 +69,12 @@ public final class Supervisor {
   private final Context context;
   private final EventLoop loop;
   private final Host host;
+  private final Surveyor surveyor;
   private final JoinLimit joins;
   private final Map<String, Supervised> machines = new HashMap<>();
 
-  public Supervisor(Context context, Host host) {
+  public Supervisor(Context context, Host host, Surveyor surveyor) {
+    this.surveyor = surveyor;
     this.context = context;
     this.loop = context.loop();
     this.host = host;
@@ -116,6 +120,7 @@ public final class Supervisor {
     private final String name;
     private final MachineFiles files;
     private final Observer observer;
+    private final Surveyor.Surveyed survey;
     private final Notes faults = context.notes();
     private Promise<Void> turn = Promise.done();
 
@@ -124,6 +129,9 @@ public final class Supervisor {
 
     /** When that process has started or exited. */
     private long changedAt = loop.now();
+
+    /** Whether the arbiter has named a replica here while that process ran. */
+    private boolean hasServed;
 
     private long backoff;
     private long fetchedAt = loop.now() - FETCH_PAUSE;
@@ -136,15 +144,17 @@ public final class Supervisor {
       this.name = name;
       this.files = host.files(name);
       this.observer = new Observer(context, name, true);
+      this.survey = surveyor.of(name);
     }
 
     void reconcile(Fleet fleet, News news, long began, long ended) {
+      survey.onRead(fleet);
       if (turn.isPending()) {
         return;
       }
       MachineRecord machine = fleet.machine(name);
       turn =
-          reap()
+          reap(fleet)
               // A look at the lock takes it for a moment, which would turn a new child away.
               .then(
                   done ->
@@ -158,6 +168,9 @@ public final class Supervisor {
                       joins.ended(name);
                     }
                     if (folder.locked) {
+                      hasServed |=
+                          machine.hasReplicaOn(files.host())
+                              && !machine.isSilentFor(HostFacts.DEAD);
                       return deliver(news, machine);
                     }
                     return needsAttention(fleet, machine, folder.exists)
@@ -173,7 +186,7 @@ public final class Supervisor {
                   "WARNING: this host cannot take care of %s: %s".formatted(name, e.getMessage())));
     }
 
-    private Promise<Void> reap() {
+    private Promise<Void> reap(Fleet fleet) {
       OptionalInt code = child == null ? OptionalInt.empty() : child.exitCode();
       if (code.isEmpty()) {
         return Promise.done();
@@ -188,13 +201,33 @@ public final class Supervisor {
       boolean lasted = loop.now() - changedAt > MAX_BACKOFF;
       backoff = failed && !lasted ? Math.min(Math.max(FIRST_BACKOFF, 2 * backoff), MAX_BACKOFF) : 0;
       changedAt = loop.now();
-      return failed
-          ? loop.run(
-              () ->
-                  context.note(
-                      "The replica of %s has ended with %s; see %s",
-                      name, how, exited.lastOutput()))
-          : Promise.done();
+      if (!failed) {
+        return Promise.done();
+      }
+      // The end of a replica that has served for a while says nothing about the next one.
+      boolean wasAttempt = !(lasted && hasServed);
+      return loop.call(exited::lastWords)
+          .map(
+              words -> {
+                context.note(
+                    "The replica of %s has ended with %s; see %s. Its last line: %s",
+                    name, how, exited.log(), words);
+                if (wasAttempt) {
+                  String why = code.getAsInt() > SIGNALS || words.isEmpty() ? how : words;
+                  onFailure(fleet.machine(name), "has a replica that ended with: " + why);
+                  survey.onRead(fleet);
+                }
+                return null;
+              });
+    }
+
+    private void onFailure(MachineRecord machine, String text) {
+      survey.onFailure(machine, new Obstacle(Obstacle.Kind.FAILURE, text));
+    }
+
+    private <T> Promise<T> reportingFailure(Observation seen, Promise<T> attempt) {
+      attempt.listen(done -> {}, e -> onFailure(seen.machine(), "has failed: " + e.getMessage()));
+      return attempt;
     }
 
     /** Tells this host's replica to read the arbiter. One that does not answer is told again. */
@@ -224,7 +257,7 @@ public final class Supervisor {
       boolean hasStore = Copy.on(files.host(), machine.stores()).isPresent();
       return description.wanted() == Description.Wanted.REMOVED
           ? hasFolder
-          : (hasStore || !hasBackup)
+          : (hasStore || !hasBackup || survey.hasHalfCopy())
               && (description.detached()
                   || hasFolder
                   || machine.copies().on(files.host()).isPresent());
@@ -243,13 +276,19 @@ public final class Supervisor {
     }
 
     private Promise<Void> act(NextStep step, Observation seen, Inventory local) {
+      survey.onFilesPresent();
       if (step.needsProcess(local)) {
         boolean due = loop.now() - changedAt >= backoff;
         return due && (seen.holder().isEmpty() || joins.admits(name, loop.now()))
-            ? launch()
+            ? reportingFailure(seen, launch())
             : Promise.done();
       }
       if (step instanceof NextStep.Wait wait && wait.lacksFiles(seen.machine(), local)) {
+        survey.onFailure(
+            seen.machine(),
+            new Obstacle(
+                wait.missingFiles(seen.machine(), local).orElseThrow(),
+                "should start it, but its files are missing in " + files.location()));
         faults.onceItLasts(
             "WARNING: this host should start %s, but its files are missing in %s: %s"
                 .formatted(name, files.location(), Advice.of(wait, seen.machine(), local)));
@@ -274,6 +313,7 @@ public final class Supervisor {
     private Promise<Void> launch() {
       Invariants.check(child == null, "one process for each machine: machine=%s", name);
       changedAt = loop.now();
+      hasServed = false;
       return loop.call(() -> host.launch(name))
           .map(
               started -> {
@@ -283,7 +323,8 @@ public final class Supervisor {
     }
 
     private Promise<Void> takeIdleStep(MachineFiles.Lock lock, Observation seen, NextStep step) {
-      return MachineController.takeIdleStep(context, files, seen, step)
+      Promise<Void> taken = MachineController.takeIdleStep(context, files, seen, step);
+      return (step instanceof NextStep.Fetch ? reportingFailure(seen, taken) : taken)
           .handle(
               done -> loop.run(lock::close),
               failure -> loop.run(lock::close).then(done -> Promise.failed(failure)));

@@ -1,6 +1,7 @@
 package vmft.host.records;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import vmft.host.records.StoreRecord.State;
 
@@ -9,14 +10,20 @@ import vmft.host.records.StoreRecord.State;
  * for each host.
  *
  * @param volumes on the present hosts, the newest first
+ * @param obstacles to a copy on the present hosts, by host
  */
 public record CopyReports(
     List<KnownCopy> volumes,
     List<StoreRecord> stores,
     List<ProgressRecord> progress,
-    List<Fork> forks) {
+    List<Fork> forks,
+    Map<String, Obstacle.Report> obstacles) {
   public static final CopyReports NONE =
-      new CopyReports(List.of(), List.of(), List.of(), List.of());
+      new CopyReports(List.of(), List.of(), List.of(), List.of(), Map.of());
+
+  public Obstacle.Report obstacleOf(String host) {
+    return obstacles.getOrDefault(host, Obstacle.Report.NONE);
+  }
 
   /** A host's last report of progress, about whichever copy. */
   public Optional<ProgressRecord> lastFrom(String host) {

@@ -156,21 +156,29 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     return gateways;
   }
 
+  /** Empty unless the host is a member. */
+  public Optional<Fitness> fitness(String host, MachineRecord machine) {
+    return host(host).map(it -> new Fitness(it, machine));
+  }
+
+  public boolean isFit(String host, MachineRecord machine) {
+    return fitness(host, machine).filter(Fitness::isFit).isPresent();
+  }
+
   /** The hosts that could get a machine's next backup, the best one first. */
   public List<String> candidates(MachineRecord machine) {
     Optional<Blueprint> blueprint = machine.description().map(Description::blueprint);
-    int needed = blueprint.map(Blueprint::memoryMiB).orElse(0);
-    Function<HostRecord, Boolean> lacksRoom =
+    Function<HostRecord, Boolean> isAlmostFull =
         host -> host.disk().flatMap(disk -> blueprint.filter(disk::isAlmostFullFor)).isPresent();
     ToLongFunction<HostRecord> free = host -> host.facts().orElseThrow().freeMiB();
     return hosts.stream()
-        .filter(host -> host.takesReplicasInNeed() && !host.name().equals(machine.holder().host()))
-        .filter(host -> free.applyAsLong(host) >= needed)
+        .filter(host -> !host.name().equals(machine.holder().host()))
+        .filter(host -> new Fitness(host, machine).servesInNeed())
         .sorted(
-            Comparator.comparing(HostRecord::hasSickDisk)
+            Comparator.comparing((HostRecord host) -> !new Fitness(host, machine).isFit())
                 .thenComparing(host -> hasBadLink(host.name()))
                 .thenComparing(host -> hasBrokenLink(host.name()))
-                .thenComparing(lacksRoom)
+                .thenComparing(isAlmostFull)
                 .thenComparing(Comparator.comparingLong(free).reversed())
                 .thenComparingInt(host -> spread(machine.name(), host.name())))
         .map(HostRecord::name)
@@ -178,8 +186,33 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
   }
 
   /** The candidates without a replica of the machine. */
-  public List<String> spares(MachineRecord machine) {
+  public List<String> candidatesForSecond(MachineRecord machine) {
     return candidates(machine).stream().filter(it -> !machine.hasReplicaOn(it)).toList();
+  }
+
+  /** Those of them that are no last resort. */
+  public List<String> spares(MachineRecord machine) {
+    return candidatesForSecond(machine).stream().filter(it -> isFit(it, machine)).toList();
+  }
+
+  /** What keeps each host without a replica from getting one, except for witnesses. */
+  public List<String> obstacles(MachineRecord machine) {
+    return hosts.stream()
+        .filter(host -> !machine.hasReplicaOn(host.name()))
+        .map(host -> new Fitness(host, machine))
+        .flatMap(
+            fitness ->
+                fitness
+                    .obstacle()
+                    .filter(it -> it.kind() != Obstacle.Kind.WITNESS)
+                    .map(fitness::sentence)
+                    .stream())
+        .toList();
+  }
+
+  /** The {@linkplain Fitness#complaint complaints} of all hosts about a machine. */
+  public List<String> complaints(MachineRecord machine) {
+    return hosts.stream().flatMap(it -> new Fitness(it, machine).complaint().stream()).toList();
   }
 
   /** A host of release 1.0.0 or earlier. It would overlook a second backup and its copy. */

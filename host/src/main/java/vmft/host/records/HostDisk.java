@@ -31,7 +31,7 @@ public record HostDisk(String name, State state, long roomMiB, long foundMillis)
     /** It still serves a machine that no other host could. */
     DAMAGES("keeps damaging data");
 
-    private final String text;
+    final String text;
 
     State(String text) {
       this.text = text;

@@ -55,14 +55,8 @@ public record HostRecord(
         .flatMap(it -> it.gateway().map(at -> new HostAndPort(at.host(), it.filesPort())));
   }
 
-  /** Whether it would run a new replica. */
+  /** Whether it would run a replica of some machine; {@link Fitness} decides for each. */
   public boolean takesReplicas() {
-    return takesReplicasInNeed() && !hasSickDisk();
-  }
-
-  /** The same if no other host does. A disk that damages data is better than no backup. */
-  public boolean takesReplicasInNeed() {
-    return present().filter(it -> !it.witness() && !it.draining()).isPresent()
-        && disk().filter(HostDisk::isUnusable).isEmpty();
+    return present().filter(it -> !it.witness() && !it.draining()).isPresent() && !hasSickDisk();
   }
 }

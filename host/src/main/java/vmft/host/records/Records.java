@@ -45,6 +45,7 @@ import vmft.tls.Hosts.Host;
  * NAME+store/CHECKSUM version   {@link StoreRecord} of the host with that checksum
  * NAME+has/CHECKSUM   version   {@link ProgressRecord} of the host with that checksum
  * NAME+fork/CHECKSUM  term      {@link Fork} that has left that host's copy behind
+ * NAME+lack/CHECKSUM  version   {@link Obstacle.Report} of the host with that checksum
  * NAME+want           version   {@link Description}, with the digest of its blueprint
  * ~host/HOST          version   {@link HostFacts}
  * ~host/HOST+links    version   {@link LinkRecord}
@@ -69,6 +70,8 @@ import vmft.tls.Hosts.Host;
  *   kept, lapsed, unusable  store (HOST/ID), why
  *   progress                copy, life, has and reached (each TERM:COUNT), term, ended
  *   fork                    left (a volume or a store), from (TERM:COUNT)
+ *   none, or the kind of    why
+ *     an obstacle
  *   running, stopped,       detached, replacing, backups, blueprint (a digest)
  *     removed
  *   host                    votes, witness, draining, free (MiB), gateway, aside, arbiter, files,
@@ -92,6 +95,7 @@ public final class Records {
   private static final String STORE = "+store/";
   private static final String HAS = "+has/";
   private static final String FORK = "+fork/";
+  private static final String LACK = "+lack/";
   private static final String WANT = "+want";
   private static final String LINKS = "+links";
   private static final int PART_CHARACTERS = 250;
@@ -232,6 +236,11 @@ public final class Records {
     return new Write(term, fork.text(), List.of());
   }
 
+  public Write obstacle(String machine, String host, Obstacle.Report next) {
+    Term version = new Term(key(machine + LACK + checksum(host)), next.version());
+    return new Write(version, next.text(), List.of());
+  }
+
   private static String hostOf(Copy copy) {
     return checksum(copy.host());
   }
@@ -369,7 +378,21 @@ public final class Records {
                 .toList(),
             parseAll(byKey, name + STORE, StoreRecord::parse),
             parseAll(byKey, name + HAS, ProgressRecord::parse),
-            parseAll(byKey, name + FORK, Fork::parse)));
+            parseAll(byKey, name + FORK, Fork::parse),
+            obstacles(name, byKey, members)));
+  }
+
+  private static Map<String, Obstacle.Report> obstacles(
+      String machine, Map<String, Winner> byKey, List<Host> members) {
+    Map<String, Obstacle.Report> reports = new TreeMap<>();
+    for (Host host : members) {
+      Winner record = byKey.get(machine + LACK + checksum(host.name()));
+      if (record != null) {
+        reports.put(
+            host.name(), Obstacle.Report.parse(record.claim().claimant(), numberOf(record)));
+      }
+    }
+    return reports;
   }
 
   private static String hostOfBackup(Optional<Winner> record) {

@@ -78,7 +78,7 @@ class ReliefTest {
     assertThat(drain(relief(on("b", Pace.PROMPT)), "b")).isEqualTo(Plain.PROCEED);
     assertThat(new Drain(at.fleet(), "b").gaps())
         .containsExactly(
-            "bank will be NOT PROTECTED until it has a new backup, because no other host is free.");
+            "bank will be NOT PROTECTED until it has a new backup, because no other host is free (c is drained).");
   }
 
   @Test

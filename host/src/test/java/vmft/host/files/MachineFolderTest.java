@@ -8,8 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.DurableFile;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Situation;
@@ -31,6 +33,20 @@ class MachineFolderTest {
     assertThat(folder.isIncomplete(blueprint, second)).isTrue();
     folder.markComplete(blueprint, second);
     assertThat(folder.isIncomplete(blueprint, second)).isFalse();
+  }
+
+  @Test
+  void roomCountsWhatACopyOccupiesAndNotItsHoles() throws IOException {
+    Blueprint blueprint = Situation.blueprint(Map.of());
+    MachineFolder folder = new MachineFolder("a", path);
+    folder.recycleCopy(blueprint, Optional.empty(), "half");
+    byte[] data = new byte[1 << 20];
+    new Random(1).nextBytes(data);
+    DurableFile.replace(folder.volume(blueprint, "half"), data);
+    DurableFile.resize(folder.volume(blueprint, "half"), 1L << 30);
+
+    assertThat(folder.halfCopies(blueprint)).containsExactly("half");
+    assertThat(folder.room(blueprint).heldBytes()).isBetween(1L << 20, 2L << 20);
   }
 
   @Test

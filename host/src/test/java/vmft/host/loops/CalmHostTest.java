@@ -59,7 +59,8 @@ class CalmHostTest {
       new HostController(
           context,
           fake(HostController.Host.class, (proxy, method, arguments) -> facts()),
-          new Supervisor(context, fake(Supervisor.Host.class, (proxy, method, arguments) -> 1)),
+          new Supervisor(
+              context, fake(Supervisor.Host.class, (proxy, method, arguments) -> 1), null),
           () -> true);
 
   private static <T> T fake(Class<T> port, InvocationHandler answers) {

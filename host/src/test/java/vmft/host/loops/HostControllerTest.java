@@ -46,7 +46,7 @@ class HostControllerTest {
       new HostController(
           context,
           fake(HostController.Host.class, method -> null),
-          new Supervisor(context, fake(Supervisor.Host.class, processors -> 1)),
+          new Supervisor(context, fake(Supervisor.Host.class, processors -> 1), null),
           () -> true);
 
   static <T> T fake(Class<T> port, Function<String, Object> answers) {

@@ -170,8 +170,9 @@ final class Adviser {
   private void readStatus() {
     String status = new Status(world).sentence(name);
     read(status);
-    // A waiting vmft up prints to the operator's terminal.
-    if (status.contains("the log of") || (truth.exists() && !truth.description.detached())) {
+    // Older hosts only log their obstacles, and a waiting vmft up prints to its terminal.
+    boolean readsLogs = !world.reportsObstacles && status.contains(" to start it");
+    if (readsLogs || (truth.exists() && !truth.description.detached())) {
       world.nodes.stream().map(it -> it.lastWords.getOrDefault(name, "")).forEach(this::read);
     }
   }

@@ -38,6 +38,10 @@ interface Bugs extends Decisions {
     return true;
   }
 
+  default boolean surveysNetwork() {
+    return true;
+  }
+
   default boolean drainSeesProcesses() {
     return true;
   }

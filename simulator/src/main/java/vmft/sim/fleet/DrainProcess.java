@@ -1,5 +1,6 @@
 package vmft.sim.fleet;
 
+import java.util.ArrayList;
 import java.util.List;
 import vmft.host.loops.DrainCommand;
 import vmft.sim.Report;
@@ -8,6 +9,9 @@ import vmft.sim.Violation;
 /** {@code vmft host drain}: runs a {@link DrainCommand}. */
 final class DrainProcess extends Task implements DrainCommand.Host {
   static final String DRAINED = "a drain ends only after its machines have left";
+
+  /** What it has printed. */
+  final List<String> lines = new ArrayList<>();
 
   DrainProcess(World world, Node node) {
     super(world, node);
@@ -22,6 +26,12 @@ final class DrainProcess extends Task implements DrainCommand.Host {
               exit(0);
             },
             this::fail);
+  }
+
+  @Override
+  void say(String line) {
+    super.say(line);
+    lines.add(line);
   }
 
   private boolean isLive(SimReplica replica) {

@@ -58,6 +58,8 @@ public final class FleetSimulation {
     world = new World(random, nodes, bugs, story);
     world.onlyPairs = focus == Focus.PAIRS || (focus == Focus.FLEET && seed % 10 == 9);
     world.reportsChanges = (focus == Focus.FLEET || focus == Focus.STORES) && seed % 10 != 0;
+    world.reportsObstacles = world.reportsChanges && !world.onlyPairs && seed % 10 != 7;
+    world.reportsUsedBytes = seed % 10 != 8;
     faults = new HostFaults(world);
     int machines = focus == Focus.STORES ? 1 : 1 + random.below(3);
     operators = new Operators(world, List.of("bank", "kv", "shop").subList(0, machines));
@@ -84,6 +86,7 @@ public final class FleetSimulation {
         () -> {
           run.disturb();
           run.recover();
+          run.trySpares();
           run.tryPromise();
         });
   }
@@ -100,6 +103,9 @@ public final class FleetSimulation {
     world.runFor(random.between(0, 12 * SECOND));
     int commands = focus == Focus.STORES ? 10 : 20 + random.below(60);
     for (int left = 3 + random.below(12); left > 0; left--) {
+      if (world.reportsObstacles && random.chance(15)) {
+        faults.strikeEquipment();
+      }
       if (random.chance(commands)) {
         operators.type();
       } else if (random.chance(focus == Focus.STORES ? 90 : 15)) {
@@ -129,6 +135,14 @@ public final class FleetSimulation {
       await(RECOVERY, this::unrecovered);
     }
     await(RECOVERY, clones::absent);
+  }
+
+  private void trySpares() {
+    if (world.reportsObstacles
+        && world.random.chance(TRIALS_PERCENT)
+        && new SpareTrial(world, faults).run()) {
+      await(RECOVERY, this::unrecovered);
+    }
   }
 
   private void tryPromise() {

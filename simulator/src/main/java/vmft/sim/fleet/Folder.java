@@ -56,6 +56,9 @@ final class Folder implements MachineFiles {
     /** What its files say. */
     Progress progress = Progress.NONE;
 
+    /** What it takes on its host's disk. */
+    long bytes = Equipment.VOLUME_BYTES;
+
     boolean synced = true;
     boolean markedIncomplete;
 
@@ -76,6 +79,7 @@ final class Folder implements MachineFiles {
       copy.ledger = ledger;
       copy.content = synced ? content : TORN;
       copy.progress = progress;
+      copy.bytes = bytes;
       copy.markedIncomplete = markedIncomplete;
       copy.memory = memory;
       copy.blocks = blocks == null ? null : blocks.copy();
@@ -374,6 +378,16 @@ final class Folder implements MachineFiles {
   }
 
   @Override
+  public long freeBytes() {
+    return node.equipment.freeBytes();
+  }
+
+  @Override
+  public long occupiedBytes(Blueprint blueprint, Item item, String id) {
+    return item == Item.COPY ? life(blueprint).copies.get(id).bytes : 0;
+  }
+
+  @Override
   public long recordedTerm(Blueprint blueprint) {
     return life(blueprint).recordedTerm;
   }
@@ -409,6 +423,7 @@ final class Folder implements MachineFiles {
   public void recycleCopy(Blueprint blueprint, Optional<String> old, String id) throws IOException {
     Map<String, Disk> copies = grow(blueprint.life()).copies;
     Disk disk = old.map(copies::get).orElseGet(Disk::new);
+    disk.bytes = old.filter(copies::containsKey).isPresent() ? disk.bytes : 0;
     truth.data.destroy(this, () -> old.ifPresent(copies::remove));
     disk.content = Disk.TORN;
     copies.put(id, disk);

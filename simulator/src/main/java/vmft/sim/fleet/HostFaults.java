@@ -71,6 +71,25 @@ final class HostFaults {
     }
   }
 
+  /** For a while, a host has too little room for a volume, or no card in the clients' network. */
+  void strikeEquipment() {
+    Node node = world.nodes.get(random.below(world.nodes.size()));
+    if (random.chance(50)) {
+      begin(node, "has little room");
+      node.equipment.cramp();
+    } else if (node.folders.values().stream().allMatch(it -> it.replica() == null)) {
+      begin(node, "loses its card in the clients' network");
+      node.equipment.removeCard();
+    }
+    world.queue.after(
+        3 * aWhile(),
+        () -> {
+          if (!healed) {
+            node.equipment.restore();
+          }
+        });
+  }
+
   /** A fault that matters most to stores. */
   void strikeDisk() {
     Node node = world.nodes.get(random.below(world.nodes.size()));
@@ -318,11 +337,13 @@ final class HostFaults {
     begin("world", "heals");
     world.arbiter.lostAnswers = 0;
     world.givenUp.forEach(it -> it.cutFrom.clear());
+    world.givenUp.forEach(it -> it.equipment.restore());
     for (Node node : world.nodes) {
       node.cutFrom.clear();
       node.fuse = 0;
       node.sickUntil = Math.min(node.sickUntil, world.now());
       node.slowUntil = 0;
+      node.equipment.restore();
       node.draining = node.shuttingDown;
       start(node);
       List.copyOf(node.tasks).stream()

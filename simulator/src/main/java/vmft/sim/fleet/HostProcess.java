@@ -14,9 +14,12 @@ import vmft.host.loops.HostController;
 import vmft.host.loops.IdentityCheck;
 import vmft.host.loops.Promise;
 import vmft.host.loops.Supervisor;
+import vmft.host.loops.Surveyor;
+import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
+import vmft.host.records.Obstacle;
 import vmft.host.records.OwnAddress;
 
 /** {@code vmft host}: runs a {@link HostController} and a {@link Supervisor}. */
@@ -49,8 +52,10 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
   }
 
   private void control(IdentityCheck identity) {
-    HostController controller =
-        new HostController(context, this, new Supervisor(context, this), identity::isHost);
+    Context surveys =
+        world.reportsObstacles ? context : new Context(new Idle(), this, world.bugs, this::say);
+    Supervisor supervisor = new Supervisor(context, this, new Surveyor(surveys, this));
+    HostController controller = new HostController(context, this, supervisor, identity::isHost);
     controller.poll();
     if (world.reportsChanges) {
       followChanges(controller);
@@ -81,7 +86,7 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
   /**
    * This process's loop without late timers, so that it draws none of the world's random numbers.
    */
-  private final class Punctual implements EventLoop {
+  private class Punctual implements EventLoop {
     @Override
     public long now() {
       return world.now();
@@ -95,6 +100,14 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
     @Override
     public <T> Promise<T> call(Job<T> job) {
       return HostProcess.this.call(job);
+    }
+  }
+
+  /** Ends no job, so that a survey never comes to its report, as if the release had none. */
+  private final class Idle extends Punctual {
+    @Override
+    public <T> Promise<T> call(Job<T> job) {
+      return new Promise<>();
     }
   }
 
@@ -150,6 +163,21 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
   @Override
   public List<String> storedMachines() {
     return node.folders.keySet().stream().filter(it -> files(it).startsWithHost()).toList();
+  }
+
+  @Override
+  public Optional<Obstacle> launchObstacle() {
+    return Optional.empty();
+  }
+
+  @Override
+  public Optional<Obstacle> networkObstacle(Blueprint blueprint) {
+    return node.equipment.networkObstacle(blueprint).filter(it -> world.bugs.surveysNetwork());
+  }
+
+  @Override
+  public Optional<Obstacle> releaseObstacle(HostAndPort live) {
+    return Optional.empty();
   }
 
   @Override

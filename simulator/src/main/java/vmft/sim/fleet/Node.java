@@ -45,6 +45,8 @@ final class Node {
   /** The hosts to which its packets get lost. */
   final Set<Node> cutFrom = new HashSet<>();
 
+  final Equipment equipment = new Equipment(this);
+
   /** Its build of the guest. */
   String guest = "g1";
 

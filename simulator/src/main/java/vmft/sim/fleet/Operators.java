@@ -16,6 +16,7 @@ import vmft.host.decisions.UpRequest;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.Setting;
+import vmft.net.address.Lan;
 import vmft.sim.SimRandom;
 
 /** Types any command on any host. */
@@ -60,6 +61,11 @@ final class Operators {
       }
       if (random.chance(60)) {
         given.put(Setting.PUBLISH, port(names.indexOf(name)));
+      }
+      if (world.reportsObstacles && !given.containsKey(Setting.PUBLISH) && random.chance(60)) {
+        String address = "10.0.2.%d/24".formatted(15 + names.indexOf(name));
+        given.put(Setting.ADDRESS, address);
+        given.put(Setting.LAN, Lan.of(address).text());
       }
       boolean detach = random.chance(65);
       Node first = oneOf(world.nodes.stream().filter(it -> !it.witness).toList());

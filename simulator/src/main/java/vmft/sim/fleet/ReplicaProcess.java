@@ -23,6 +23,7 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   SimReplica replica;
 
   boolean shuttingDown;
+  private String lastLine = "";
   private final MachineController controller;
 
   /**
@@ -46,6 +47,7 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   @Override
   void say(String line) {
     super.say(line);
+    lastLine = line.replaceFirst("^fails: ", "");
     // A second up prints to a terminal of its own.
     if (folder.owner == this || !folder.isLocked()) {
       node.lastWords.put(truth.name, line);
@@ -115,8 +117,13 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   }
 
   @Override
-  public String lastOutput() {
+  public String log() {
     return "above";
+  }
+
+  @Override
+  public String lastWords() {
+    return lastLine;
   }
 
   @Override

@@ -79,6 +79,9 @@ final class SimOriginal implements Original {
     if (node.refusesWrites(world.now()) || !list().equals(listing)) {
       throw new IOException("the disk is sick, or the files have changed");
     }
+    if (disk.isPresent()) {
+      node.equipment.fill(disk.get());
+    }
     // The copy has whatever a restore has done to the original.
     node.wasRestored |= source.wasRestored;
     Life from = world.folder(source, machine).life(blueprint);

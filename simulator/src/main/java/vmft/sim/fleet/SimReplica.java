@@ -26,6 +26,7 @@ import vmft.host.records.Progress;
 import vmft.host.records.Reach;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Records.Write;
+import vmft.host.records.VolumeReport;
 import vmft.protocol.ReplicaState;
 import vmft.protocol.TermHolder;
 import vmft.run.Clearance;
@@ -126,6 +127,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   final void load() throws IOException {
     lifecycle.load(this);
+    node.equipment.connect(blueprint);
     address = world.listen(this);
     truth.replicas.put(lifecycle.holder().replica(), this);
   }
@@ -155,6 +157,9 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
       return false;
     }
     clearance.beforeWrite();
+    if (overwritten.isPresent()) {
+      node.equipment.fill(find(process.folder.life(blueprint).copies, overwritten.get().id()));
+    }
     follow(overwritten);
     return join(primary);
   }
@@ -361,7 +366,9 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   final ReplicaReport report() {
     String machine = process.records().key(truth.name).name();
-    Reach reach = new Reach(true, List.of(), null, storeReport());
+    VolumeReport volume =
+        world.reportsUsedBytes ? new VolumeReport(Equipment.VOLUME_BYTES, 0, null) : null;
+    Reach reach = new Reach(true, List.of(), null, storeReport(), null, volume);
     return new ReplicaReport(
         null, 0, machine, 0, null, null, null, false, 0, null, status(), reach, null, null, null);
   }

@@ -36,6 +36,11 @@ record Status(World world) {
         : health(name, observer).sentence(name, "now");
   }
 
+  List<String> spares(String name) {
+    Fleet fleet = world.arbiter.fleet();
+    return fleet.spares(fleet.machine(name));
+  }
+
   Map<String, List<Publication>> publishedPorts() {
     return world.bugs.published(world.arbiter.fleet());
   }

@@ -57,6 +57,12 @@ final class World {
   /** Whether hosts can wait for changes. */
   boolean reportsChanges;
 
+  /** Whether hosts report their obstacles, which those of release 1.1 do not. */
+  boolean reportsObstacles;
+
+  /** Whether replicas say how much of their volume is used. */
+  boolean reportsUsedBytes = true;
+
   /** When the arbiter has last begun without data; 0 if only at the start. */
   long foundedAt;
 
@@ -97,6 +103,8 @@ final class World {
     durables = other.durables;
     onlyPairs = other.onlyPairs;
     reportsChanges = other.reportsChanges;
+    reportsObstacles = other.reportsObstacles;
+    reportsUsedBytes = other.reportsUsedBytes;
     byName.putAll(other.byName);
     nodes.addAll(other.givenUp);
     arbiter = new ModelArbiter(this, other.arbiter);

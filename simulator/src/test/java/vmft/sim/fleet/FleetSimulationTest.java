@@ -28,6 +28,7 @@ import vmft.host.decisions.Identity;
 import vmft.host.decisions.NextStep;
 import vmft.host.decisions.NextStep.Reason;
 import vmft.host.decisions.Relief;
+import vmft.host.decisions.Retention;
 import vmft.host.decisions.Transition;
 import vmft.host.decisions.Up;
 import vmft.host.loops.Observation;
@@ -72,6 +73,7 @@ class FleetSimulationTest {
     assertThat(reports).anyMatch(it -> it.count(Report.Figure.CLONES) > 0);
     assertThat(reports).anyMatch(it -> it.count(Report.Figure.MOVES) > 0);
     assertThat(reports).anyMatch(it -> it.count(Report.Figure.PROMISES_TRIED) > 0);
+    assertThat(reports).anyMatch(it -> it.count(Report.Figure.SPARES_TRIED) > 0);
     for (Waiver waiver : Waiver.values()) {
       long waived = reports.stream().filter(it -> it.waivers().contains(waiver)).count();
       assertThat(100 * waived / SEEDS).as("percent with %s", waiver).isLessThan(limitOf(waiver));
@@ -343,9 +345,9 @@ class FleetSimulationTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "131|" + PromiseTrial.AGREEMENT,
-        "1585|" + PromiseTrial.SURVIVAL,
-        "151|" + PromiseTrial.NAMED
+        "158|" + PromiseTrial.AGREEMENT,
+        "1891|" + PromiseTrial.SURVIVAL,
+        "214|" + PromiseTrial.NAMED
       })
   void findsHealthThatIgnoresBrokenLinks(long first, String invariant) {
     assertFinds(
@@ -367,7 +369,7 @@ class FleetSimulationTest {
   void findsDrainThatDropsTheBackupFirst() {
     assertFinds(
         PromiseTrial.SURVIVAL,
-        1276,
+        2240,
         new Bugs() {
           @Override
           public Relief.Step beforeLeaving(
@@ -387,6 +389,47 @@ class FleetSimulationTest {
             Health real = Health.of(machine, seen);
             return new Health(
                 real.level(), real.gaps(), real.limit().filter(it -> !it.contains("vote")));
+          }
+        });
+  }
+
+  @Test
+  void findsSpareOutsideTheNetworkOfTheMachine() {
+    assertFinds(
+        SpareTrial.SPARE,
+        781,
+        new Bugs() {
+          @Override
+          public boolean surveysNetwork() {
+            return false;
+          }
+        });
+  }
+
+  @Test
+  void findsStatusThatKeepsTheCauseToItself() {
+    assertFinds(
+        SpareTrial.CAUSE,
+        new Bugs() {
+          @Override
+          public Health health(MachineRecord machine, Health.Evidence seen) {
+            Health real = Health.of(machine, seen);
+            return new Health(
+                real.level(),
+                real.gaps().stream().filter(it -> !it.text().contains("lacks room")).toList(),
+                real.limit());
+          }
+        });
+  }
+
+  @Test
+  void findsHalfCopyThatStays() {
+    assertFinds(
+        SpareTrial.ROOM,
+        new Bugs() {
+          @Override
+          public boolean givesUpHalfCopy(Retention retention, Observation seen, NextStep step) {
+            return false;
           }
         });
   }

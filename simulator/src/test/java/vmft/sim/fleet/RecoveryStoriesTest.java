@@ -61,6 +61,7 @@ class RecoveryStoriesTest {
   private void protect(Map<Setting, String> settings, Bugs bugs) {
     List<Node> nodes = Stream.of("a", "b", "c").map(it -> new Node(it, false)).toList();
     world = new World(new SimRandom(1), nodes, bugs, null);
+    world.reportsObstacles = true;
     faults = new HostFaults(world);
     majority = new MajorityLoss(world, faults);
     operators = new Operators(world, List.of(NAME));

@@ -1,0 +1,50 @@
+package vmft.host.records;
+
+import java.util.Optional;
+
+/**
+ * The space that one host's disk has for one machine.
+ *
+ * @param freeBytes of the disk
+ * @param heldBytes that the machine's older copies take there, and that a new copy replaces
+ */
+public record Room(long freeBytes, long heldBytes) {
+  /** What every copy leaves free, because the arbiter usually shares the disk. */
+  public static final long RESERVE_BYTES = 64L << 20;
+
+  /** Messages round to this, so that the host's report seldom changes. */
+  private static final long STEP_MIB = 32;
+
+  /**
+   * What a new replica writes before it counts. A store begins with all of the memory.
+   *
+   * @param usedBytes of the volume
+   */
+  public static long neededBy(Blueprint machine, long usedBytes) {
+    long volume = machine.volume().map(it -> Math.min(it.bytes(), usedBytes)).orElse(0L);
+    return volume + (machine.isDurable() ? (long) machine.memoryMiB() << 20 : 0);
+  }
+
+  /** Whether a copy has probably been stopped by the reserve. */
+  public boolean isExhausted() {
+    return heldBytes > 0 && freeBytes < 2 * RESERVE_BYTES;
+  }
+
+  public long totalBytes() {
+    return freeBytes + heldBytes;
+  }
+
+  /** Empty if a copy of this size fits. */
+  public Optional<Obstacle> obstacleTo(long bytes) {
+    long missing = bytes + RESERVE_BYTES - totalBytes();
+    if (bytes <= 0 || missing <= 0) {
+      return Optional.empty();
+    }
+    long step = Math.max(STEP_MIB, Long.highestOneBit(missing >> 20) / 8);
+    return Optional.of(
+        new Obstacle(
+            Obstacle.Kind.ROOM,
+            "lacks room for its data; free at least %d MiB on that host's disk"
+                .formatted(((missing >> 20) / step + 1) * step)));
+  }
+}

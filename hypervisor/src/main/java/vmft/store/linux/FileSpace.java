@@ -1,0 +1,41 @@
+package vmft.store.linux;
+
+import com.sun.jna.Native;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+
+/** The space that a file takes on its disk. Java knows only its length, which counts holes. */
+public final class FileSpace {
+  private static final int AT_FDCWD = -100;
+  private static final int STATX_BLOCKS = 0x400;
+
+  /** The size of {@code struct statx}, and the offset of its count of sectors. */
+  private static final int STATX_BYTES = 256;
+
+  private static final int BLOCKS_OFFSET = 48;
+  private static final int SECTOR_BYTES = 512;
+  private static final boolean AVAILABLE = register();
+
+  private FileSpace() {}
+
+  private static boolean register() {
+    try {
+      Native.register(FileSpace.class, "c");
+      return true;
+    } catch (LinkageError e) { // the engine "interpreter" needs no native code
+      return false;
+    }
+  }
+
+  private static native int statx(int folder, String path, int flags, int mask, byte[] result);
+
+  /** The length if the system does not say, and 0 for a missing file. */
+  public static long bytesOf(Path file) {
+    byte[] result = new byte[STATX_BYTES];
+    return AVAILABLE && statx(AT_FDCWD, file.toString(), 0, STATX_BLOCKS, result) == 0
+        ? SECTOR_BYTES
+            * ByteBuffer.wrap(result).order(ByteOrder.nativeOrder()).getLong(BLOCKS_OFFSET)
+        : file.toFile().length();
+  }
+}
