@@ -368,7 +368,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
     String machine = process.records().key(truth.name).name();
     VolumeReport volume =
         world.reportsUsedBytes ? new VolumeReport(Equipment.VOLUME_BYTES, 0, null) : null;
-    Reach reach = new Reach(true, List.of(), null, storeReport(), null, volume);
+    Reach reach = new Reach(true, List.of(), null, storeReport(), null, volume, null, null);
     return new ReplicaReport(
         null, 0, machine, 0, null, null, null, false, 0, null, status(), reach, null, null, null);
   }
