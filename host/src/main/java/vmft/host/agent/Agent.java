@@ -22,6 +22,7 @@ import vmft.host.loops.MachineFiles;
 import vmft.host.loops.Promise;
 import vmft.host.loops.ReplicaLifecycle;
 import vmft.host.records.Blueprint;
+import vmft.host.records.Records.Write;
 import vmft.replica.Facts;
 import vmft.run.MachineOffer.Services;
 import vmft.run.OfferedMachine;
@@ -173,6 +174,11 @@ public final class Agent implements MachineController.Runner {
           }
           return OfferedMachine.watchProtected(live, tls).isPresent();
         });
+  }
+
+  @Override
+  public void report(Write record) {
+    var unused = loop.call(() -> registry.attempt(record, ClusterClient.PATIENCE));
   }
 
   @Override

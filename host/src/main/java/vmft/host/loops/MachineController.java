@@ -19,6 +19,7 @@ import vmft.host.records.Fitness;
 import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.Obstacle;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Records.Write;
 import vmft.log.Invariants;
@@ -63,6 +64,9 @@ public final class MachineController {
 
     /** Tells the operator that this host is a spare. It must not block. */
     void onSpare(String line);
+
+    /** Sends a record to the arbiter. It must not block, and the record may get lost. */
+    void report(Write record);
   }
 
   /**
@@ -94,6 +98,9 @@ public final class MachineController {
 
   /** Whether the last replica here has just lost the machine to another one. */
   private boolean replaced;
+
+  /** Whether the last replica here has ended with an error. */
+  private boolean hasFailed;
 
   /** Shorter than usual right after a failure. */
   private Duration poll = POLL;
@@ -199,8 +206,18 @@ public final class MachineController {
     running = Optional.of(replica);
     return replica
         .runWith(runner)
+        .recover(
+            e -> {
+              reportFailure(seen.machine(), String.valueOf(e.getMessage()));
+              return Promise.failed(e);
+            })
         .map(
             end -> {
+              if (end.status().haltCause() == HaltCause.FAULT && !end.pauses()) {
+                reportFailure(seen.machine(), end.status().reason());
+              } else {
+                hasFailed = false;
+              }
               running = Optional.empty();
               notes.clear();
               replaced = end.status().haltCause() == HaltCause.REPLACED;
@@ -208,6 +225,20 @@ public final class MachineController {
                   ? Optional.of(new Exit(Optional.of(end)))
                   : AGAIN;
             });
+  }
+
+  /**
+   * No {@link Supervisor} sees the replicas of an {@code up} in the foreground end. The first
+   * failure may be a lost race with another host.
+   */
+  private void reportFailure(MachineRecord machine, String why) {
+    Obstacle.Report last = machine.reports().obstacleOf(files.host());
+    if (invited && hasFailed && last.obstacle().isEmpty()) {
+      Obstacle.Report next =
+          new Obstacle.Report(last.version() + 1, Optional.of(Obstacle.ofReplica(why)));
+      runner.report(context.cluster().records().obstacle(name, files.host(), next));
+    }
+    hasFailed = true;
   }
 
   private Promise<Optional<Exit>> idle(Observation seen, Inventory local, NextStep step) {

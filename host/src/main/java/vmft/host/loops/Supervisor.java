@@ -204,29 +204,33 @@ public final class Supervisor {
       if (!failed) {
         return Promise.done();
       }
-      // The end of a replica that has served for a while says nothing about the next one.
-      boolean wasAttempt = !(lasted && hasServed);
+      survey.onAttemptEnded();
+      // One quick failure may be a lost race with another host, and the next attempt is near.
+      boolean isTelling = lasted ? !hasServed : backoff > FIRST_BACKOFF;
       return loop.call(exited::lastWords)
           .map(
               words -> {
                 context.note(
                     "The replica of %s has ended with %s; see %s. Its last line: %s",
                     name, how, exited.log(), words);
-                if (wasAttempt) {
+                if (isTelling) {
                   String why = code.getAsInt() > SIGNALS || words.isEmpty() ? how : words;
-                  onFailure(fleet.machine(name), "has a replica that ended with: " + why);
-                  survey.onRead(fleet);
+                  survey.onFailure(fleet.machine(name), Obstacle.ofReplica(why));
                 }
+                survey.onRead(fleet);
                 return null;
               });
     }
 
-    private void onFailure(MachineRecord machine, String text) {
-      survey.onFailure(machine, new Obstacle(Obstacle.Kind.FAILURE, text));
-    }
-
     private <T> Promise<T> reportingFailure(Observation seen, Promise<T> attempt) {
-      attempt.listen(done -> {}, e -> onFailure(seen.machine(), "has failed: " + e.getMessage()));
+      attempt.listen(
+          done -> {},
+          e -> {
+            survey.onAttemptEnded();
+            survey.onFailure(
+                seen.machine(),
+                new Obstacle(Obstacle.Kind.FAILURE, "has failed: " + e.getMessage()));
+          });
       return attempt;
     }
 

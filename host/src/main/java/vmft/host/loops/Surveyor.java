@@ -65,7 +65,7 @@ public final class Surveyor {
     private final MachineFiles files;
     private Promise<Void> turn = Promise.done();
 
-    /** The machine at the last survey; null before the first one, and after a failure. */
+    /** The machine at the last survey; null before the first one, and after an attempt. */
     private MachineRecord surveyed;
 
     private long surveyedAt;
@@ -89,6 +89,11 @@ public final class Surveyor {
     /** The machine when that failure was noted. */
     private MachineRecord failedIn;
 
+    /** Of the last report that has been read. */
+    private long knownVersion;
+
+    private long writtenVersion;
+
     private Surveyed(String name) {
       this.name = name;
       this.files = host.files(name);
@@ -99,11 +104,13 @@ public final class Surveyor {
       return hasHalfCopy;
     }
 
-    /** An attempt to start, join or fetch the machine has failed. */
+    /** An attempt to start, join or fetch the machine may have left half a copy. */
+    void onAttemptEnded() {
+      surveyed = null;
+    }
+
+    /** Reports why an attempt has failed, until the machine has what it needs. */
     void onFailure(MachineRecord machine, Obstacle cause) {
-      if (cause.kind() == Obstacle.Kind.FAILURE) {
-        surveyed = null;
-      }
       failure = Optional.of(cause);
       failedIn = machine;
     }
@@ -115,6 +122,7 @@ public final class Surveyor {
 
     void onRead(Fleet fleet) {
       MachineRecord machine = fleet.machine(name);
+      adoptReport(machine);
       failure = failure.filter(it -> stillMatters(fleet, machine));
       if (!turn.isPending()) {
         turn =
@@ -122,6 +130,17 @@ public final class Surveyor {
                 .then(done -> report(machine))
                 .recover(e -> Promise.done()); // the host's facts name a sick disk or arbiter
       }
+    }
+
+    /** An {@code up} in the foreground reports its own failures, and leaves their end to this. */
+    private void adoptReport(MachineRecord machine) {
+      Obstacle.Report last = machine.reports().obstacleOf(files.host());
+      if (last.version() > knownVersion && last.version() != writtenVersion) {
+        last.obstacle()
+            .filter(it -> it.kind() == Obstacle.Kind.FAILURE)
+            .ifPresent(it -> onFailure(machine, it));
+      }
+      knownVersion = last.version();
     }
 
     private boolean stillMatters(Fleet fleet, MachineRecord machine) {
@@ -271,6 +290,7 @@ public final class Surveyor {
           found.isPresent()
               && !found.map(Obstacle::kind).equals(last.obstacle().map(Obstacle::kind));
       Obstacle.Report next = new Obstacle.Report(last.version() + 1, now);
+      writtenVersion = next.version();
       return cluster
           .write(cluster.records().obstacle(name, files.host(), next))
           .map(

@@ -99,6 +99,11 @@ public record Obstacle(Kind kind, String text) {
     text = text.length() <= MAX_TEXT ? text : text.substring(0, MAX_TEXT - 5) + "[...]";
   }
 
+  /** A replica has ended before it served, or soon afterwards. */
+  public static Obstacle ofReplica(String lastWords) {
+    return new Obstacle(Kind.FAILURE, "has a replica that ended with: " + lastWords);
+  }
+
   public Effect effect() {
     return kind.effect;
   }

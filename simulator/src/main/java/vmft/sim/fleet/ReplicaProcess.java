@@ -9,6 +9,7 @@ import vmft.host.loops.Promise;
 import vmft.host.loops.ReplicaLifecycle;
 import vmft.host.loops.Supervisor;
 import vmft.host.records.Blueprint;
+import vmft.host.records.Records.Write;
 import vmft.run.ReplicaEnd;
 
 /** The process of a replica: runs a {@link MachineController} with simulated machines. */
@@ -91,6 +92,13 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   @Override
   public void onSpare(String line) {
     world.tell(this, line);
+  }
+
+  @Override
+  public void report(Write record) {
+    if (world.reportsObstacles) {
+      var unused = attempt(record, PATIENCE);
+    }
   }
 
   // The simulated hosts have no separate disks and no cache of guests, and restore in no time.
