@@ -164,7 +164,7 @@ public final class Surveyor {
     }
 
     private Promise<Void> survey(Fleet fleet, MachineRecord machine) {
-      boolean isFirst = surveyed == null;
+      boolean hasEnded = surveyed == null || failure.isPresent();
       if (machine.version() != version) {
         version = machine.version();
         neededBytes = 0;
@@ -175,7 +175,7 @@ public final class Surveyor {
       boolean isWitness =
           fleet.host(files.host()).flatMap(HostRecord::facts).stream().anyMatch(HostFacts::witness);
       Blueprint blueprint = machine.description().orElseThrow().blueprint();
-      return (isFirst || hasHalfCopy ? findHalfCopy(blueprint, isFirst) : Promise.done())
+      return (hasEnded || hasHalfCopy ? findHalfCopy(blueprint, hasEnded) : Promise.done())
           .then(
               done ->
                   isWitness || machine.described().isEmpty()

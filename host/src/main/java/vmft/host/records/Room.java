@@ -25,9 +25,9 @@ public record Room(long freeBytes, long heldBytes) {
     return volume + (machine.isDurable() ? (long) machine.memoryMiB() << 20 : 0);
   }
 
-  /** Whether a copy has probably been stopped by the reserve. */
+  /** Whether a copy that has failed was probably stopped by the reserve. */
   public boolean isExhausted() {
-    return heldBytes > 0 && freeBytes < 2 * RESERVE_BYTES;
+    return freeBytes < 2 * RESERVE_BYTES;
   }
 
   public long totalBytes() {

@@ -206,6 +206,16 @@ class FleetSimulationTest {
         .noneMatch(it -> it.contains(" reaches ["));
   }
 
+  /** Its primary does not say how much room it needs, so only a failed copy shows that. */
+  @Test
+  void upInTheForegroundStopsRepeatingACopyThatDoesNotFit() {
+    List<String> story = new ArrayList<>();
+    Report report = FleetSimulation.run(11002228, Focus.FLEET, story::add);
+
+    assertThat(report.violation()).isEmpty();
+    assertThat(story).anyMatch(it -> it.endsWith("bank@c WAITING: the copy does not fit"));
+  }
+
   @Test
   void seedDeterminesTheStory() {
     List<String> first = new ArrayList<>();
