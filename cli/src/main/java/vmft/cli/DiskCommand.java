@@ -98,7 +98,8 @@ final class DiskCommand extends Subcommand {
       @Parameters(
               index = "1",
               paramLabel = "TO",
-              description = DISK + " A file is replaced only when the copy is complete.")
+              description =
+                  DISK + " A file is replaced only when the copy is complete; it may be smaller.")
           String to,
       @Option(names = "--verify", description = "Compare both disks afterwards.") boolean verify,
       @Mixin DiskClientOptions options) {
@@ -109,11 +110,15 @@ final class DiskCommand extends Subcommand {
       }
       if (NbdUri.looksLikeOne(to) || !NewImage.isPossible(Path.of(to))) {
         try (BlockStore target = options.openTarget(to, contexts)) {
-          copy(source, target, verify);
+          requireSameSize(from, source, to, target.bytes());
+          copy(from, source, target, verify, "%s is incomplete".formatted(to));
         }
       } else {
+        // A disk only grows, so a larger file is the copy of another one.
+        requireSameSize(from, source, to, Math.max(source.bytes(), Path.of(to).toFile().length()));
+        String outcome = Files.exists(Path.of(to)) ? "%s is unchanged" : "%s was not created";
         try (NewImage target = Disks.open(() -> NewImage.create(Path.of(to), source.bytes()))) {
-          copy(source, target.store(), verify);
+          copy(from, source, target.store(), verify, outcome.formatted(to));
           target.finish();
         }
       }
@@ -128,7 +133,40 @@ final class DiskCommand extends Subcommand {
     }
   }
 
-  private void copy(BlockStore source, BlockStore target, boolean verify) throws IOException {
+  private static void requireSameSize(String from, BlockStore source, String to, long bytes)
+      throws IOException {
+    if (bytes != source.bytes()) {
+      throw new IOException(
+          "%s has %d bytes, but %s has %d; %s"
+              .formatted(
+                  to,
+                  bytes,
+                  from,
+                  source.bytes(),
+                  bytes < source.bytes()
+                      ? "enlarge it, or copy to a new file"
+                      : "it may hold another disk, so copy to a new file"));
+    }
+  }
+
+  /**
+   * Explains a failure whose cause is the end of the source's server.
+   *
+   * @param outcome what has become of the target
+   */
+  private static IOException explain(
+      IOException failure, String from, BlockStore source, String outcome) {
+    return source.stallReason().isEmpty()
+        ? failure
+        : new IOException(
+            "the connection to %s has ended before all was read, and %s; repeat the command once %1$s runs"
+                .formatted(from, outcome),
+            failure);
+  }
+
+  private void copy(
+      String from, BlockStore source, BlockStore target, boolean verify, String outcome)
+      throws IOException {
     try (DiskProgress progress = DiskProgress.on(err())) {
       long start = System.nanoTime();
       DiskCopy.copy(source, target, progress);
@@ -140,6 +178,8 @@ final class DiskCommand extends Subcommand {
       if (verify) {
         verify(source, target, progress);
       }
+    } catch (IOException e) {
+      throw explain(e, from, source, outcome);
     }
   }
 
@@ -179,7 +219,13 @@ final class DiskCommand extends Subcommand {
         BlockStore target = options.openTarget(to, BlockDigest.CONTEXTS);
         DiskProgress progress = DiskProgress.on(err())) {
       long start = System.nanoTime();
-      long copied = DiskCopy.level(source, target, progress);
+      requireSameSize(from, source, to, target.bytes());
+      long copied;
+      try {
+        copied = DiskCopy.level(source, target, progress);
+      } catch (IOException e) {
+        throw explain(e, from, source, "%s is incomplete".formatted(to));
+      }
       progress.close();
       say(
           "compared %s and copied %s that differed, in %.1f s",

@@ -15,11 +15,13 @@ final class DiskProgress implements DiskCopy.Progress, AutoCloseable {
 
   private final PrintWriter out;
   private final boolean terminal;
-  private final long startNanos = System.nanoTime();
-  private long shownNanos = startNanos;
+  private final long startNanos;
+  private long shownNanos;
   private boolean bar;
 
-  private DiskProgress(PrintWriter out, boolean terminal) {
+  DiskProgress(PrintWriter out, boolean terminal, long startNanos) {
+    this.startNanos = startNanos;
+    this.shownNanos = startNanos;
     this.out = out;
     this.terminal = terminal;
   }
@@ -28,7 +30,7 @@ final class DiskProgress implements DiskCopy.Progress, AutoCloseable {
    * @param stderr of this process
    */
   static DiskProgress on(PrintWriter stderr) {
-    return new DiskProgress(stderr, Terminal.isTerminal(STDERR));
+    return new DiskProgress(stderr, Terminal.isTerminal(STDERR), System.nanoTime());
   }
 
   @Override
@@ -38,17 +40,16 @@ final class DiskProgress implements DiskCopy.Progress, AutoCloseable {
       return;
     }
     shownNanos = now;
-    int filled = (int) (CELLS * done / total);
     String text =
-        "[%s%s] %s of %s, %s"
+        "%s of %s, %s"
             .formatted(
-                "#".repeat(filled),
-                ".".repeat(CELLS - filled),
                 size(done),
                 size(total),
                 stallReason.isEmpty() ? rate(done, total, now) : "waiting: " + stallReason);
     if (terminal) {
-      out.print("\r" + text + "\u001b[K");
+      int filled = (int) (CELLS * done / total);
+      out.print(
+          "\r[%s%s] %s\u001b[K".formatted("#".repeat(filled), ".".repeat(CELLS - filled), text));
       bar = true;
     } else {
       out.println(text);

@@ -34,14 +34,14 @@ final class NewImage implements Closeable {
   }
 
   /**
-   * @param bytes the size, unless the file exists
+   * @param bytes the size, whatever that of an existing file is
    */
   static NewImage create(Path path, long bytes) throws IOException {
     boolean exists = Files.exists(path);
     NewImage image = new NewImage(exists ? path.toRealPath() : path);
     try {
-      image.old = exists ? FileStore.open(path, false) : null;
-      image.store = FileStore.create(image.unfinished, exists ? image.old.bytes() : bytes);
+      image.old = exists && Files.size(path) > 0 ? FileStore.open(path, false) : null;
+      image.store = FileStore.create(image.unfinished, bytes);
       if (exists) {
         image.inheritAccess();
       }

@@ -4,15 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import vmft.nbd.server.Export;
+import vmft.nbd.server.Exports;
+import vmft.nbd.server.netty.NbdServer;
+import vmft.nbd.server.netty.ServerSettings;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.FileStore;
+import vmft.tls.TlsSettings;
 
 final class DiskCommandTest {
   @TempDir private Path folder;
@@ -54,6 +67,81 @@ final class DiskCommandTest {
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(copy)))
         .isEqualTo("rw-r-----");
     assertThat(folder.toFile().list()).containsOnly("disk.img", "copy.img", "latest");
+  }
+
+  @Test
+  void backupGrowsWithItsDisk() throws Exception {
+    for (int earlier : new int[] {0, 1_000_000}) {
+      Files.write(copy, new byte[earlier]);
+      run(ExitStatus.OK, "disk", "copy", image.toString(), copy.toString());
+      assertThat(copy).hasSameBinaryContentAs(image);
+    }
+  }
+
+  @Test
+  void fileOfAnotherDiskIsNamedAndKept() throws Exception {
+    Files.write(copy, new byte[4_000_000]);
+    for (String command : List.of("copy", "level")) {
+      assertThat(run(ExitStatus.FAILED, "disk", command, image.toString(), copy.toString()))
+          .hasLineCount(1)
+          .contains(copy + " has 4000000 bytes", image + " has 3000000", "copy to a new file");
+    }
+    assertThat(copy).hasBinaryContent(new byte[4_000_000]);
+  }
+
+  @Test
+  void sourceThatDiesLeavesTheSmallerBackupAsItWas() throws Exception {
+    Files.write(copy, new byte[] {1, 2, 3});
+    CompletableFuture<Void> reading = new CompletableFuture<>();
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    BlockStore file = FileStore.open(image, false);
+    BlockStore stalling =
+        (BlockStore)
+            Proxy.newProxyInstance(
+                BlockStore.class.getClassLoader(),
+                new Class<?>[] {BlockStore.class},
+                (proxy, method, arguments) -> {
+                  if (method.getName().equals("read")) {
+                    reading.complete(null);
+                    ended.join();
+                  }
+                  return method.getName().matches("isCached|readAtOnce")
+                      ? false
+                      : method.invoke(file, arguments);
+                });
+    try (Exports exports =
+        new Exports(List.of(Export.forReaders("disk", stalling, folder, event -> {})))) {
+      NbdServer server =
+          NbdServer.start(
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+              TlsSettings.LOCAL_ONLY,
+              exports,
+              ServerSettings.DEFAULT,
+              event -> {});
+      String uri = "nbd://127.0.0.1:%d/disk".formatted(server.address().getPort());
+      CompletableFuture<Void> closed = reading.thenRunAsync(server::close);
+      try {
+        assertThat(run(ExitStatus.FAILED, "disk", "copy", uri, copy.toString()))
+            .contains("connection to " + uri, copy + " is unchanged; repeat the command")
+            .doesNotContain("frozen", "level");
+      } finally {
+        ended.complete(null);
+        reading.complete(null);
+        closed.join();
+      }
+    }
+    assertThat(copy).hasBinaryContent(new byte[] {1, 2, 3});
+    assertThat(folder.toFile().list()).containsOnly("disk.img", "copy.img");
+  }
+
+  @Test
+  void onlyATerminalGetsABar() {
+    for (boolean terminal : List.of(true, false)) {
+      StringWriter shown = new StringWriter();
+      long start = System.nanoTime() - TimeUnit.MINUTES.toNanos(1);
+      new DiskProgress(new PrintWriter(shown), terminal, start).at(1000, 2000, "");
+      assertThat(shown.toString()).startsWith(terminal ? "\r[####" : "1 kB of 2 kB, ");
+    }
   }
 
   @Test

@@ -213,8 +213,7 @@ final class DiskCopyTest {
       try (BlockStore from = RemoteStore.openFrozen(behind(relay), COPY);
           BlockStore to = FileStore.create(copy, BYTES)) {
         assertThatThrownBy(() -> DiskCopy.copy(from, to, Progress.NONE))
-            .hasMessageContaining("frozen view ended")
-            .hasMessageContaining("vmft disk level");
+            .hasMessageContaining("frozen view ended");
       }
       try (BlockStore from = RemoteStore.openFrozen(server.uri(), COMPARE);
           BlockStore to = FileStore.open(copy, false)) {

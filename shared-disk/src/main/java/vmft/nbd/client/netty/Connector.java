@@ -185,10 +185,7 @@ final class Connector {
     boolean lostView = export.frozen() && core.info().fenced();
     if (lostView) {
       core.onShutOut(
-          "the frozen view ended with its connection; start again, or run 'vmft disk level' to"
-              + " finish a copy: "
-              + why.getMessage(),
-          System.nanoTime());
+          "the frozen view ended with its connection: " + why.getMessage(), System.nanoTime());
     } else if (why.reason() == Reason.FENCED) {
       core.onShutOut(why.getMessage(), System.nanoTime());
     }
