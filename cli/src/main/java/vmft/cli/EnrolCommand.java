@@ -15,12 +15,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.channel.HostAndPort;
+import vmft.control.HostNames;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.FreePorts;
 import vmft.core.VmftException;
 import vmft.host.HostService;
+import vmft.host.decisions.Identity;
 import vmft.host.loops.Notes;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
@@ -35,6 +37,7 @@ import vmft.tls.Token;
 
 /**
  * Makes this computer a host, and starts its service. A second run completes an interrupted one.
+ * Until a joining host has voted, that run may choose another name or address.
  */
 abstract class EnrolCommand extends Subcommand {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -72,6 +75,11 @@ abstract class EnrolCommand extends Subcommand {
   /** Refuses a host that an earlier run of this command cannot have set up. */
   void requireOwn(Hosts hosts) throws IOException {}
 
+  /** Whether this command may replace the folder of an earlier run. */
+  boolean mayReplace(Path certs) {
+    return false;
+  }
+
   abstract void conclude(HostStart service, Hosts hosts, List<String> members) throws IOException;
 
   @Override
@@ -79,11 +87,20 @@ abstract class EnrolCommand extends Subcommand {
     HostStart service = HostStart.here();
     try {
       Optional<Hosts> known = Hosts.read(service.certs());
-      if (known.isPresent()) {
+      if (known.isPresent() && mayReplace(service.certs()) && !isSameHost(known.get())) {
+        service.stop();
+        Host former = selfIn(known.get());
+        try (Registry registry =
+            new Registry(known.get(), TlsSettings.betweenHosts(service.certs()))) {
+          new HostNames(registry).release(former.name(), former.address()::equals);
+        }
+        enrol(new Enrolment(service.certs(), self(Optional.of(former.name()))));
+      } else if (known.isPresent()) {
         requireSameHost(known.get());
         requireOwn(known.get());
+        new Enrolment(service.certs(), selfIn(known.get())).requireValidCertificate();
       } else {
-        enrol(new Enrolment(service.certs(), self()));
+        enrol(new Enrolment(service.certs(), self(Optional.empty())));
       }
       note(service.start(serviceOptions()));
       Hosts hosts = Hosts.read(service.certs()).orElseThrow();
@@ -94,22 +111,37 @@ abstract class EnrolCommand extends Subcommand {
     }
   }
 
+  private static Host selfIn(Hosts hosts) {
+    return hosts.members().stream()
+        .filter(it -> it.name().equals(hosts.self()))
+        .findFirst()
+        .orElseGet(() -> new Host(hosts.self(), hosts.self()));
+  }
+
+  private boolean isSameHost(Hosts hosts) {
+    return (name == null || name.equals(hosts.self()))
+        && (address == null || hosts.members().contains(new Host(hosts.self(), address)));
+  }
+
   private void requireSameHost(Hosts hosts) throws IOException {
-    if ((name != null && !name.equals(hosts.self()))
-        || (address != null && !hosts.members().contains(new Host(hosts.self(), address)))) {
+    if (!isSameHost(hosts)) {
       throw new IOException(
           "this computer is already the host %s at %s; leave out --name and --address, or see 'Leave a cluster' in OPERATING.md"
               .formatted(hosts.self(), ThisHost.address(hosts)));
     }
   }
 
-  private Host self() throws IOException {
-    String own =
-        name != null
-            ? name
-            : Files.readAllLines(Path.of("/proc/sys/kernel/hostname"))
-                .get(0)
-                .replaceFirst("\\..*", "");
+  private static String hostName() throws IOException {
+    return Files.readAllLines(Path.of("/proc/sys/kernel/hostname"))
+        .get(0)
+        .replaceFirst("\\..*", "");
+  }
+
+  /**
+   * @param former the name in an earlier run
+   */
+  private Host self(Optional<String> former) throws IOException {
+    String own = name != null ? name : former.isPresent() ? former.get() : hostName();
     Host self = new Host(own, address != null ? address : ownAddress());
     HostAndPort arbiter = new HostAndPort(self.host(), self.port(ArbiterGroup.PORT));
     if (!canListen(arbiter)) {
@@ -162,8 +194,14 @@ abstract class EnrolCommand extends Subcommand {
         }
         try {
           Fleet fleet = registry.read(READ);
-          if (fleet.host(hosts.self()).filter(HostRecord::votes).isPresent()
-              && registry.voting(fleet).contains(hosts.self())) {
+          boolean nameVotes = fleet.host(hosts.self()).filter(HostRecord::votes).isPresent();
+          if (nameVotes && mayReplace(service.certs()) && registry.identity() == Identity.CLONE) {
+            service.stop();
+            throw VmftException.badInput(
+                "another host has joined as %s meanwhile; repeat this command with another --name",
+                hosts.self());
+          }
+          if (nameVotes && registry.voting(fleet).contains(hosts.self())) {
             HostService.refuseClone(registry);
             List<String> members =
                 ArbiterServer.members(
@@ -180,8 +218,14 @@ abstract class EnrolCommand extends Subcommand {
     }
     throw new VmftException(
         Failure.UNREACHABLE,
-        "%s does not vote yet; see %s, and check that the hosts reach each other's ports"
-            .formatted(hosts.self(), service.log()));
+        "%s does not vote yet; see %s, and check that the hosts reach each other's ports%s"
+            .formatted(
+                hosts.self(),
+                service.log(),
+                mayReplace(service.certs())
+                    ? ". If %s is the wrong address, repeat this command with another --address"
+                        .formatted(selfIn(hosts).address())
+                    : ""));
   }
 
   @Command(
@@ -238,6 +282,11 @@ abstract class EnrolCommand extends Subcommand {
     @Override
     void enrol(Enrolment enrolment) throws IOException, InterruptedException {
       enrolment.join(peer(), Token.parse(token));
+    }
+
+    @Override
+    boolean mayReplace(Path certs) {
+      return Enrolment.isPending(certs);
     }
 
     @Override

@@ -6,8 +6,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import vmft.core.DurableFile;
 import vmft.core.UserFolders;
@@ -35,6 +37,9 @@ interface HostStart {
    */
   String start(List<String> options) throws IOException, InterruptedException;
 
+  /** Ends the service that {@link #start} has started, if it runs. */
+  void stop() throws IOException, InterruptedException;
+
   /** One line for the operator, if the service has ended since {@link #start}. */
   Optional<String> failure() throws IOException, InterruptedException;
 
@@ -56,6 +61,9 @@ interface HostStart {
 
   /** For a clone, a tar and a container. */
   record InBackground(Path certs) implements HostStart {
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+    private static final long POLL_MILLIS = 50;
+
     @Override
     public String command() {
       return "./vmft";
@@ -84,6 +92,32 @@ interface HostStart {
       Files.writeString(lastProcess(), Long.toString(service.pid()));
       return "The service is process %d, and logs to %s. After a reboot, type: ./vmft %s"
           .formatted(service.pid(), log, String.join(" ", arguments));
+    }
+
+    @Override
+    public void stop() throws IOException, InterruptedException {
+      for (ProcessHandle service : ownProcess().stream().toList()) {
+        service.destroy();
+        long end = System.nanoTime() + STOP_TIMEOUT.toNanos();
+        while (ownProcess().isPresent() && System.nanoTime() - end < 0) {
+          TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        }
+      }
+      if (hasLock()) {
+        throw new IOException("./vmft host still runs; end it with kill, and repeat this command");
+      }
+    }
+
+    /** Another program may have got the number, but only the service writes to its log. */
+    private Optional<ProcessHandle> ownProcess() {
+      try {
+        String pid = Files.readString(lastProcess());
+        return Files.isSameFile(Path.of("/proc", pid, "fd", "2"), Path.of(log()))
+            ? ProcessHandle.of(Long.parseLong(pid))
+            : Optional.empty();
+      } catch (IOException | IllegalArgumentException e) {
+        return Optional.empty();
+      }
     }
 
     @Override
@@ -153,6 +187,11 @@ interface HostStart {
       run("systemctl", "enable", "vmft");
       run("systemctl", changes ? "restart" : "start", "vmft");
       return "vmft.service runs, and starts at each boot.";
+    }
+
+    @Override
+    public void stop() throws IOException, InterruptedException {
+      run("systemctl", "stop", "vmft");
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,12 +17,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.channel.HostAndPort;
 import vmft.core.FreePorts;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
 import vmft.tls.Enrolment;
 import vmft.tls.Hosts;
+import vmft.tls.Hosts.Host;
 import vmft.tls.TlsSettings;
+import vmft.tls.Token;
 
 /** Each host is set up with one command, on a loopback address of its own. */
 @Tag("end-to-end")
@@ -49,12 +53,14 @@ class EnrolCommandTest {
   }
 
   private String enrol(String name, String command) throws Exception {
-    Computer.Command typed =
-        computer(name)
-            .start(
-                "%s --name %s --address 127.0.0.%d:%d"
-                    .formatted(command, name, 11 + services.size(), port))
-            .awaitMessage("After a reboot");
+    return awaitService(
+        name,
+        "%s --name %s --address 127.0.0.%d:%d"
+            .formatted(command, name, 11 + services.size(), port));
+  }
+
+  private String awaitService(String name, String command) throws Exception {
+    Computer.Command typed = computer(name).start(command).awaitMessage("After a reboot");
     String process =
         SERVICE.matcher(Files.readString(typed.err())).results().findFirst().orElseThrow().group(1);
     services.add(ProcessHandle.of(Long.parseLong(process)).orElseThrow());
@@ -96,6 +102,24 @@ class EnrolCommandTest {
     assertThat(Files.readString(folder.resolve("c/data/vmft/host.log")))
         .containsSubsequence(
             "echo runs on a, with a backup on b.", "echo continues on b, after it had run on a.");
+  }
+
+  @Test
+  void oneOfTwoNamesakesJoinsAndAFailedJoinIsRepeated() throws Exception {
+    String join = joinIn(enrol("a", "host init"));
+    List<String> words = List.of(join.split(" ", -1));
+    InetSocketAddress inviter = HostAndPort.parse(words.get(2)).toSocketAddress();
+    // This join ends after it has got the keys.
+    Host first = new Host("debian", "127.0.0.12:" + port);
+    new Enrolment(folder.resolve("b/certs"), first).join(inviter, Token.parse(words.get(3)));
+
+    String second = "%s --name debian --address 127.0.0.13:%d".formatted(join, port);
+    computer("c").start(second).awaitMessage("choose another --name").awaitExit(2);
+    assertThat(Hosts.read(folder.resolve("c/certs"))).isEmpty();
+
+    assertThat(enrol("b", join)).contains("The hosts are a, b.");
+    assertThat(awaitService("c", second)).contains("The hosts are a, b, debian.");
+    computer("b").start(join + " --name other").awaitMessage("already the host b").awaitExit(2);
   }
 
   @Test

@@ -201,7 +201,7 @@ public final class Registry implements AutoCloseable {
     return read(keys, expected, TIMEOUT);
   }
 
-  private List<Winner> read(Records.Range keys, int expected, Duration timeout) throws IOException {
+  List<Winner> read(Records.Range keys, int expected, Duration timeout) throws IOException {
     return await(arbiter.winners(keys.from(), keys.end(), expected, timeout))
         .orElseThrow(this::unanswered);
   }

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
+import vmft.control.HostNames;
 import vmft.control.Registry;
 import vmft.control.SingleSwitches;
 import vmft.control.ThisHost;
@@ -33,6 +34,7 @@ import vmft.run.Ports;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
 import vmft.tas.raft.HostArbiter;
+import vmft.tls.Enrolment;
 import vmft.tls.Hosts;
 import vmft.tls.InvitationServer;
 import vmft.tls.Invitations;
@@ -103,6 +105,10 @@ public record HostService(
         try (FolderLock lock =
             FolderLock.take(MachineFolder.ofHost(hosts), Duration.ofSeconds(1))
                 .orElseThrow(() -> new IOException("./vmft host runs on this host already"))) {
+          if (tls.folder().filter(Enrolment::isPending).isPresent()) {
+            ArbiterServer.setAsideIfForeign(directory, hosts.self(), ArbiterGroup.of(hosts))
+                .ifPresent(it -> sink.note("The data of an earlier join was moved to " + it + "."));
+          }
           new HostDrain(hosts).cancel();
           var unused = LaunchProbe.HERE; // lists the files that are installed now
           Supervisor.prepareRecoveries(new ReplicaProcesses(hosts, tls, launcher));
@@ -136,7 +142,7 @@ public record HostService(
         HostArbiter arbiter = startArbiter(registry, sink);
         AutoCloseable watch =
             alarms.start(settings, Optional.of(registry), () -> published.get().get(), sink);
-        AutoCloseable invitations = serveInvitations(hosts, settings, sink);
+        AutoCloseable invitations = serveInvitations(registry, sink);
         HostLoop loop = new HostLoop(registry, this, arbiter, sink::note);
         AutoCloseable server = disks.isEmpty() ? () -> {} : serveDisks(hosts, settings, sink)) {
       published.set(loop::published);
@@ -145,6 +151,9 @@ public record HostService(
       }
       while (!arbiter.awaitReady(Duration.ofSeconds(1))) {
         // The arbiter says why it waits.
+      }
+      if (settings.folder().isPresent()) {
+        Enrolment.complete(settings.folder().get());
       }
       loop.onNewFacts();
       int port = arbiter.port();
@@ -156,12 +165,15 @@ public record HostService(
     }
   }
 
-  private static AutoCloseable serveInvitations(Hosts hosts, TlsSettings tls, EventSink sink) {
+  private static AutoCloseable serveInvitations(Registry registry, EventSink sink) {
+    Hosts hosts = registry.hosts();
+    TlsSettings tls = registry.tls();
     if (hosts.localFolder().isPresent() || tls.folder().isEmpty()) {
       return () -> {};
     }
     return new InvitationServer(
         new Invitations(tls.folder().get()),
+        new HostNames(registry),
         Ports.forInvitations(hosts).toListenAddress(),
         sink::note);
   }
@@ -275,6 +287,9 @@ public record HostService(
     try {
       List<String> needs = refuseIfBusy(name, hosts, tls);
       if (ArbiterServer.remove(cluster, tls, name)) {
+        try (Registry registry = new Registry(hosts, tls)) {
+          new HostNames(registry).release(name, address -> true);
+        }
         return name
             + " was removed."
             + (needs.isEmpty() ? "" : " Keep its files: %s.".formatted(String.join("; ", needs)))

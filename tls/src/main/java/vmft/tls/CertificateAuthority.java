@@ -12,6 +12,8 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PublicKey;
 import java.security.interfaces.ECPrivateKey;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -37,6 +39,12 @@ public final class CertificateAuthority {
   private static final char[] PASSWORD = "changeit".toCharArray();
 
   private static final int VALID_DAYS = 3650;
+
+  /** The first day of every certificate. With today's date, it would keep a wrong clock's error. */
+  private static final LocalDate VALID_FROM = LocalDate.of(1970, 1, 2);
+
+  /** A clock that shows an earlier day is wrong, and would make certificates that have expired. */
+  private static final LocalDate EARLIEST_TODAY = LocalDate.of(2025, 1, 1);
 
   /** Every certificate has these, so that processes of one host can use TLS among themselves. */
   private static final List<String> LOCAL_NAMES = List.of("localhost", "127.0.0.1", "::1");
@@ -214,6 +222,13 @@ public final class CertificateAuthority {
     return name.contains(":") || name.matches("[0-9.]+");
   }
 
+  /** Counted from {@link #VALID_FROM}. */
+  static long validDays(LocalDate today) {
+    return Math.max(today.toEpochDay(), EARLIEST_TODAY.toEpochDay())
+        - VALID_FROM.toEpochDay()
+        + VALID_DAYS;
+  }
+
   private void generate(String alias, String subject, String... options) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
@@ -221,8 +236,8 @@ public final class CertificateAuthority {
     command.addAll(List.of("-J-XX:+UseSerialGC", "-J-XX:TieredStopAtLevel=1"));
     command.addAll(List.of("-genkeypair", "-alias", alias, "-dname", subject));
     command.addAll(List.of("-keyalg", "EC", "-groupname", "secp256r1"));
-    // The clocks of other hosts may be behind.
-    command.addAll(List.of("-startdate", "-1d", "-validity", "" + VALID_DAYS));
+    command.addAll(List.of("-startdate", VALID_FROM.toString().replace('-', '/')));
+    command.addAll(List.of("-validity", "" + validDays(LocalDate.now(ZoneOffset.UTC))));
     command.addAll(List.of("-storetype", "PKCS12", "-storepass", new String(PASSWORD)));
     command.addAll(List.of("-keystore", store.toString()));
     command.addAll(List.of(options));

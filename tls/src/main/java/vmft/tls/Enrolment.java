@@ -11,11 +11,16 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -31,15 +36,56 @@ import vmft.tls.Hosts.Host;
  * Creates the folder of a host's certificate, whole or not at all. The host's key is made here.
  * Every method fails with one line for the user.
  *
- * @param certs must not exist, or be empty
+ * @param certs must not exist, be empty, or be {@linkplain #isPending pending}
  */
-public record Enrolment(Path certs, Host self) {
+public record Enrolment(Path certs, Host self, InstantSource clock) {
+  /**
+   * Largest difference between two clocks with which a host joins. Certificates of releases up to
+   * 1.1.0 are valid only from a day before their creation.
+   */
+  private static final Duration MAX_SKEW = Duration.ofHours(23);
+
+  /** An empty file beside the certificate, from a join until its host first votes. */
+  private static final String PENDING = "join-pending";
+
   private static final int TIMEOUT_MILLIS = 15_000;
 
   /** The inviting host opens its port a moment after the token was made. */
   private static final int ATTEMPTS = 8;
 
   private static final long RETRY_MILLIS = 500;
+
+  public Enrolment(Path certs, Host self) {
+    this(certs, self, InstantSource.system());
+  }
+
+  /** Whether a folder is from a join whose host has never voted. Another join may replace it. */
+  public static boolean isPending(Path certs) {
+    return Files.exists(certs.resolve(PENDING));
+  }
+
+  /** The host votes, so its name and address are final. */
+  public static void complete(Path certs) throws IOException {
+    if (Files.deleteIfExists(certs.resolve(PENDING))) {
+      DurableFile.syncName(certs.resolve(PENDING));
+    }
+  }
+
+  /** Refuses a certificate that is not valid by this computer's clock. */
+  public void requireValidCertificate() throws IOException {
+    X509Certificate own = TlsSettings.everywhere(certs).credentials().chain().get(0);
+    Instant from = own.getNotBefore().toInstant();
+    Instant until = own.getNotAfter().toInstant();
+    if (now().isBefore(from) || now().isAfter(until)) {
+      throw new IOException(
+          "the certificate in %s is valid from %s to %s, but this computer's clock says %s; set the clock, or, if it is right, see 'Leave a cluster' in OPERATING.md"
+              .formatted(certs, from, until, now()));
+    }
+  }
+
+  private Instant now() {
+    return clock.instant().truncatedTo(ChronoUnit.SECONDS);
+  }
 
   /** Founds a cluster with this host alone. */
   public void found() throws IOException {
@@ -59,13 +105,20 @@ public record Enrolment(Path certs, Host self) {
       if (!refusal.isEmpty()) {
         throw new IOException(refusal.replaceAll("\\p{Cntrl}", "?"));
       }
-      install(Hosts.parse(in.readUTF()), Optional.of(Base64.getDecoder().decode(in.readUTF())));
+      Hosts hosts = Hosts.parse(in.readUTF());
+      byte[] authority = Base64.getDecoder().decode(in.readUTF());
+      requireSimilarClock(server, in);
+      install(hosts, Optional.of(authority));
     } catch (SSLException | GeneralSecurityException e) {
       throw new IOException(
           "%s is not the host that has made this token; copy the whole command that ./vmft host invite prints"
               .formatted(Sockets.format(server)),
           e);
-    } catch (EOFException | SocketException | SocketTimeoutException | IllegalArgumentException e) {
+    } catch (EOFException
+        | SocketException
+        | SocketTimeoutException
+        | IllegalArgumentException
+        | DateTimeException e) {
       throw new IOException(
           "%s has not answered in full (%s); check its port, and repeat the command"
               .formatted(Sockets.format(server), Sockets.describe(e)),
@@ -73,7 +126,22 @@ public record Enrolment(Path certs, Host self) {
     }
   }
 
-  private static Socket connect(InetSocketAddress server, Token token)
+  private void requireSimilarClock(InetSocketAddress server, DataInputStream in)
+      throws IOException {
+    Instant theirs;
+    try {
+      theirs = Instant.ofEpochSecond(Long.parseLong(in.readUTF()));
+    } catch (EOFException e) {
+      return; // an older release
+    }
+    if (Duration.between(theirs, now()).abs().compareTo(MAX_SKEW) > 0) {
+      throw new IOException(
+          "this computer's clock says %s, but that of %s says %s; set the wrong clock, and repeat the command"
+              .formatted(now(), server.getHostString(), theirs));
+    }
+  }
+
+  private Socket connect(InetSocketAddress server, Token token)
       throws IOException, InterruptedException {
     for (int attempt = 1; ; attempt++) {
       Socket socket = new Socket(Proxy.NO_PROXY);
@@ -83,11 +151,14 @@ public record Enrolment(Path certs, Host self) {
         return socket;
       } catch (IOException e) {
         socket.close();
-        if (Instant.now().isAfter(token.end())) {
+        boolean last = !(e instanceof ConnectException) || attempt == ATTEMPTS;
+        if (last && now().isAfter(token.end())) {
           throw new IOException(
-              "the token has expired; for a new one, type on a host: ./vmft host invite", e);
+              "the token has expired, if this computer's clock is right (%s); for a new one, type on a host: ./vmft host invite"
+                  .formatted(now()),
+              e);
         }
-        if (!(e instanceof ConnectException) || attempt == ATTEMPTS) {
+        if (last) {
           throw new IOException(
               "cannot reach %s (%s); check the firewall, that ./vmft host runs there, and that the token is not revoked. ./vmft host invite works on any host"
                   .formatted(Sockets.format(server), Sockets.describe(e)),
@@ -140,9 +211,15 @@ public record Enrolment(Path certs, Host self) {
       DurableFile.createFolders(key.getParent(), DurableFile.PRIVATE_FOLDER);
       if (authority.isPresent()) {
         DurableFile.replace(key, authority.get(), DurableFile.PRIVATE);
+        DurableFile.replace(unfinished.resolve(PENDING), new byte[0], DurableFile.PRIVATE);
       }
       CertificateAuthority.in(unfinished).certifyOwner(List.of(self.name(), self.host()));
       hosts.write(unfinished);
+      if (isPending(certs)) { // in one step, so that no half of it stays
+        Path former = unfinished.resolve("former");
+        DurableFile.rename(certs, former);
+        Folders.delete(former);
+      }
       DurableFile.rename(unfinished, certs);
     } catch (IOException e) {
       Folders.delete(unfinished);

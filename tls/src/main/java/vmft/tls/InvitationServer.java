@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -30,8 +31,10 @@ import vmft.tls.Hosts.Host;
  *
  * <pre>
  * request:  secret | name | address
- * answer:   why not, or an empty text | list of hosts | authority's file in Base64
+ * answer:   why not, or an empty text | list of hosts | authority's file in Base64 | seconds since 1970
  * </pre>
+ *
+ * <p>Releases up to 1.1.0 neither send nor read the time.
  */
 public final class InvitationServer implements AutoCloseable {
   static final String INVALID =
@@ -39,7 +42,18 @@ public final class InvitationServer implements AutoCloseable {
 
   private static final long CHECK_SECONDS = 2;
 
+  /** Keeps a name for one new host, whichever hosts the others ask. */
+  @FunctionalInterface
+  public interface Reservations {
+    /** Duration of a reservation. A join has ended by then. */
+    Duration LEASE = Duration.ofMinutes(3);
+
+    /** Returns the address of another host that has reserved the name; empty if none has. */
+    Optional<String> reserve(Host host);
+  }
+
   private final Invitations invitations;
+  private final Reservations reservations;
   private final InetSocketAddress address;
   private final Consumer<String> notes;
   private final Newcomers newcomers = new Newcomers(Newcomers.TIMEOUT);
@@ -52,7 +66,11 @@ public final class InvitationServer implements AutoCloseable {
   private String lastFault = "";
 
   public InvitationServer(
-      Invitations invitations, InetSocketAddress address, Consumer<String> notes) {
+      Invitations invitations,
+      Reservations reservations,
+      InetSocketAddress address,
+      Consumer<String> notes) {
+    this.reservations = reservations;
     this.invitations = invitations;
     this.address = address;
     this.notes = notes;
@@ -125,7 +143,7 @@ public final class InvitationServer implements AutoCloseable {
     Hosts hosts =
         Hosts.read(invitations.certs()).orElseThrow(() -> new IOException("no list of hosts"));
     List<Host> members = new ArrayList<>(hosts.members());
-    members.removeIf(it -> it.equals(host) && !it.name().equals(hosts.self()));
+    boolean returns = members.removeIf(it -> it.equals(host) && !it.name().equals(hosts.self()));
     for (Host member : members) {
       if (member.name().equals(host.name()) || member.address().equals(host.address())) {
         return List.of(
@@ -137,6 +155,12 @@ public final class InvitationServer implements AutoCloseable {
     if (fault.isPresent()) {
       return List.of(fault.get() + "; leave out --address, or name one that all hosts reach");
     }
+    Optional<String> namesake = returns ? Optional.empty() : reservations.reserve(host);
+    if (namesake.isPresent()) {
+      return List.of(
+          "another host is joining as %s, at %s; choose another --name, or, if that join has failed, repeat this command in %d minutes"
+              .formatted(host.name(), namesake.get(), Reservations.LEASE.toMinutes()));
+    }
     members.add(host);
     byte[] authority = Files.readAllBytes(CertificateAuthority.keyIn(invitations.certs()));
     notes.accept(
@@ -145,7 +169,8 @@ public final class InvitationServer implements AutoCloseable {
     return List.of(
         "",
         hosts.with(host.name(), members).format(),
-        Base64.getEncoder().encodeToString(authority));
+        Base64.getEncoder().encodeToString(authority),
+        Long.toString(invitations.clock().instant().getEpochSecond()));
   }
 
   /** Judged here, because a name can mean something else on the new host. */

@@ -13,6 +13,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,6 +37,7 @@ class EnrolmentTest {
       new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.next());
   private InvitationServer server;
   private Token token;
+  private volatile Optional<String> namesake = Optional.empty();
 
   @BeforeAll
   static void found() throws IOException {
@@ -46,7 +48,7 @@ class EnrolmentTest {
   void invite() throws IOException {
     invitations.revokeAll();
     token = invitations.create(HOUR);
-    server = new InvitationServer(invitations, address, line -> {});
+    server = new InvitationServer(invitations, host -> namesake, address, line -> {});
   }
 
   @AfterEach
@@ -84,6 +86,43 @@ class EnrolmentTest {
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(certs)))
         .isEqualTo("rwx------");
     assertThat(home.toFile().list()).containsExactly("certs");
+  }
+
+  @Test
+  void wrongClockIsNamedAndLeavesNothingBehind() throws IOException {
+    for (Duration skew : List.of(Duration.ofDays(7), Duration.ofDays(-7))) {
+      Enrolment enrolment = new Enrolment(home.resolve("certs"), B, () -> now.plus(skew));
+      assertThatThrownBy(() -> enrolment.join(address, token))
+          .hasMessageContainingAll("this computer's clock says", "set the wrong clock");
+      assertThat(home).isEmptyDirectory();
+    }
+  }
+
+  @Test
+  void certificateThatTheClockRejectsIsNamed() throws IOException {
+    new Enrolment(invitations.certs(), B).requireValidCertificate();
+    Enrolment late = new Enrolment(invitations.certs(), B, () -> now.plus(Duration.ofDays(9000)));
+    assertThatThrownBy(late::requireValidCertificate).hasMessageContaining("set the clock");
+  }
+
+  @Test
+  void reservedNameIsRefused() {
+    namesake = Optional.of("10.0.0.3");
+    assertRefused(B, token.text(), "joining as b, at 10.0.0.3; choose another --name");
+  }
+
+  @Test
+  void onlyAHostThatHasNeverVotedJoinsAgainUnderAnotherName() throws Exception {
+    Path certs = home.resolve("certs");
+    new Enrolment(certs, B, () -> now.plus(HOUR.multipliedBy(12))).join(address, token);
+    new Enrolment(certs, new Host("c", B.address())).join(address, token);
+    assertThat(Hosts.read(certs).orElseThrow()).hasToString("a, c");
+    assertThat(home.toFile().list()).containsExactly("certs");
+
+    Enrolment.complete(certs);
+    assertThatThrownBy(() -> new Enrolment(certs, B).join(address, token))
+        .hasMessageContaining("cannot create");
+    assertThat(Hosts.read(certs).orElseThrow().self()).isEqualTo("c");
   }
 
   @Test

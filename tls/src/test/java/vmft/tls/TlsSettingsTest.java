@@ -24,6 +24,7 @@ import java.security.spec.ECPrivateKeySpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.HexFormat;
@@ -137,9 +138,15 @@ final class TlsSettingsTest {
       try (InputStream pem = Files.newInputStream(certificate.resolve(file))) {
         X509Certificate read =
             (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(pem);
-        read.checkValidity(Date.from(Instant.now().minus(Duration.ofHours(12))));
+        read.checkValidity(Date.from(Instant.now().minus(Duration.ofDays(3000))));
       }
     }
+  }
+
+  @Test
+  void clockThatWasNeverSetMakesNoExpiredCertificate() {
+    assertThat(LocalDate.EPOCH.plusDays(CertificateAuthority.validDays(LocalDate.EPOCH)))
+        .isAfter(LocalDate.of(2034, 1, 1));
   }
 
   @Test

@@ -229,8 +229,8 @@ public final class ArbiterServer implements AutoCloseable {
         group.cluster().isEmpty()
             ? null
             : new Membership(
-                group, member, tls, server, storage, rivals, admitted, notes, changes, ready,
-                removed);
+                group, member, tls, server, storage, rivals, callbacks, admitted, notes, changes,
+                ready, removed);
     if (membership != null) {
       RatisInternals.stopPauseMonitor(server);
       repeat(() -> quiet = requests.checkQuiet());
@@ -238,6 +238,16 @@ public final class ArbiterServer implements AutoCloseable {
       repeat(new PeerAddresses(server)::check);
       repeat(new Sweeper(server, group, tls, limits.textGrace())::check);
     }
+  }
+
+  /**
+   * Renames a directory that belongs to another replica or group. No process may use it.
+   *
+   * @return its new name; empty if this replica can use it
+   */
+  public static Optional<Path> setAsideIfForeign(Path directory, String id, ArbiterGroup group)
+      throws IOException {
+    return StorageDirectory.setAsideIfForeign(directory, id, group);
   }
 
   /** Intact data on a full disk must not be taken for damaged. */

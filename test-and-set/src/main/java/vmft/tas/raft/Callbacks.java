@@ -123,6 +123,11 @@ final class Callbacks implements AutoCloseable {
         : Reached.NOBODY;
   }
 
+  /** Whether another computer answers under this host's name there. Blocks for some seconds. */
+  boolean findsNamesakeAt(Member address) {
+    return ask(address, new Caller(COMPUTER, self)) == Reached.ELSEWHERE;
+  }
+
   private ArbiterGroup listed() {
     try {
       return cluster.resolve(tls);

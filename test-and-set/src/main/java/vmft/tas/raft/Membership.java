@@ -72,6 +72,7 @@ final class Membership {
   private final RaftServer server;
   private final StorageDirectory storage;
   private final Rivals rivals;
+  private final Callbacks callbacks;
   private final BooleanSupplier admitted;
   private final Consumer<String> notes;
   private final Consumer<ArbiterGroup> changes;
@@ -114,6 +115,7 @@ final class Membership {
       RaftServer server,
       StorageDirectory storage,
       Rivals rivals,
+      Callbacks callbacks,
       BooleanSupplier admitted,
       Consumer<String> notes,
       Consumer<ArbiterGroup> changes,
@@ -126,6 +128,7 @@ final class Membership {
     this.server = server;
     this.storage = storage;
     this.rivals = rivals;
+    this.callbacks = callbacks;
     this.admitted = admitted;
     this.notes = notes;
     this.changes = changes;
@@ -370,6 +373,15 @@ final class Membership {
     }
     List<RaftPeer> members = new ArrayList<>(leader.peers());
     if (known) {
+      Member holder = RaftSettings.cluster(leader.peers(), listed).member(self.id()).orElseThrow();
+      // Two new hosts with one name are both admitted. Each would keep removing the other one.
+      if (!isIn(leader.peers()) && callbacks.findsNamesakeAt(holder)) {
+        note(
+            "%%s does not join, because another computer has that name, at %s"
+                .formatted(holder.address()),
+            List.of());
+        return;
+      }
       notes.accept(
           self.id() + " has lost its data or has a new address. It asks to be added again.");
       members.removeIf(peer -> peer.getId().equals(server.getId()));

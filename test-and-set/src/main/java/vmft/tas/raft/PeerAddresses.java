@@ -1,11 +1,14 @@
 package vmft.tas.raft;
 
+import static vmft.tas.raft.RatisInternals.call;
 import static vmft.tas.raft.RatisInternals.field;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
@@ -29,21 +32,30 @@ record PeerAddresses(RaftServer server) {
             .getFollowerInfoList()
             .forEach(follower -> peers.add(ProtoUtils.toRaftPeer(follower.getId())));
       }
-      peers.forEach(this::follow);
+      for (RaftPeer peer : peers) {
+        follow(((RaftServerRpcWithProxy<?, ?>) server.getServerRpc()).getProxies(), peer);
+      }
     }
   }
 
-  private void follow(RaftPeer peer) {
-    PeerProxyMap<?> proxies = ((RaftServerRpcWithProxy<?, ?>) server.getServerRpc()).getProxies();
+  /**
+   * Replaces the entry before it closes the old connection. {@link PeerProxyMap#resetProxy} would
+   * let another thread connect to the old address meanwhile, and nothing would close that channel.
+   */
+  static void follow(PeerProxyMap<?> proxies, RaftPeer peer) throws IOException {
+    Object entry;
     synchronized (field(proxies, "resetLock")) {
       Map<?, ?> known = (Map<?, ?>) field(proxies, "peers");
-      Object entry = known.get(peer.getId());
-      if (entry != null
-          && !((RaftPeer) field(entry, "peer")).getAddress().equals(peer.getAddress())) {
-        proxies.resetProxy(peer.getId());
-        known.remove(peer.getId());
-        proxies.addRaftPeers(List.of(peer));
+      entry = known.get(peer.getId());
+      if (entry == null
+          || ((RaftPeer) field(entry, "peer")).getAddress().equals(peer.getAddress())) {
+        return;
       }
+      known.remove(peer.getId());
+      proxies.addRaftPeers(List.of(peer));
+    }
+    if (((Optional<?>) call(entry, "setNullProxyAndClose")).orElse(null) instanceof Closeable old) {
+      old.close();
     }
   }
 }

@@ -80,7 +80,7 @@ final class RatisInternals {
     return (Optional<?>) call(field(own, "role"), state);
   }
 
-  private static Object call(Object owner, String name) {
+  static Object call(Object owner, String name) {
     try {
       return accessible(owner.getClass().getDeclaredMethod(name)).invoke(owner);
     } catch (ReflectiveOperationException e) {

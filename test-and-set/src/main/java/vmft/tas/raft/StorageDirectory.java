@@ -42,6 +42,7 @@ import vmft.core.UncachedFile;
  * checked first.
  */
 final class StorageDirectory implements AutoCloseable {
+  private static final String OWNER = "replica.txt";
   private static final String SET_ASIDE = "set-aside-";
   private static final String GROUP = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
 
@@ -67,7 +68,7 @@ final class StorageDirectory implements AutoCloseable {
             FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE));
     try {
       opened.lock();
-      opened.checkOwner("replica " + member.id(), "group " + group);
+      opened.checkOwner(member.id(), group);
       return opened;
     } catch (IOException e) {
       opened.close();
@@ -246,9 +247,27 @@ final class StorageDirectory implements AutoCloseable {
     }
   }
 
-  private void checkOwner(String replica, String group) throws IOException {
-    List<String> expected = List.of("vmft test-and-set replica, format 1", replica, group);
-    Path file = directory.resolve("replica.txt");
+  private static List<String> ownerLines(String id, ArbiterGroup group) {
+    return List.of("vmft test-and-set replica, format 1", "replica " + id, "group " + group);
+  }
+
+  /** See {@link ArbiterServer#setAsideIfForeign}. */
+  static Optional<Path> setAsideIfForeign(Path directory, String id, ArbiterGroup group)
+      throws IOException {
+    Path file = directory.resolve(OWNER);
+    if (!Files.exists(file) || Files.readAllLines(file).equals(ownerLines(id, group))) {
+      return Optional.empty();
+    }
+    Path aside =
+        directory.resolveSibling(
+            directory.getFileName() + "." + SET_ASIDE + System.currentTimeMillis());
+    DurableFile.rename(directory, aside);
+    return Optional.of(aside);
+  }
+
+  private void checkOwner(String id, ArbiterGroup group) throws IOException {
+    List<String> expected = ownerLines(id, group);
+    Path file = directory.resolve(OWNER);
     if (!Files.exists(file)) {
       DurableFile.createFolders(raft());
       DurableFile.replace(file, (String.join("\n", expected) + "\n").getBytes(UTF_8));
@@ -261,8 +280,8 @@ final class StorageDirectory implements AutoCloseable {
               "%s belongs to %s, not to %s, %s; choose a new directory",
               directory,
               String.join(", ", found.subList(Math.min(1, found.size()), found.size())),
-              replica,
-              group));
+              expected.get(1),
+              expected.get(2)));
     }
   }
 }

@@ -188,6 +188,31 @@ class ChangingClusterTest {
   }
 
   @Test
+  void secondHostWithAMembersNameLeavesThatMemberAlone() throws Exception {
+    Hosts cluster = certify(null, "a", "b");
+    start("a", "b");
+    awaitReady("a", "b");
+    Host twin = new Host("b", host("twin").address());
+    cluster.with("b", List.of(host("a"), twin)).write(Files.createDirectories(certs("twin")));
+
+    try (HostArbiter second =
+        new HostArbiter(
+            cluster("twin"),
+            TlsSettings.betweenHosts(certs("twin")),
+            "b",
+            data("twin"),
+            Duration.ZERO,
+            notes::add,
+            members -> {})) {
+      second.admit(true);
+      await(() -> notes.stream().anyMatch(it -> it.contains("another computer has that name")));
+    }
+
+    assertThat(notes).noneMatch(it -> it.contains("asks to be added again"));
+    assertThat(Hosts.read(certs("a")).orElseThrow().members()).contains(host("b"));
+  }
+
+  @Test
   void hostsReturnWithoutDataAndAfterTheirRemoval() throws Exception {
     certify(null, "a", "b", "c");
     start("a", "b", "c");
