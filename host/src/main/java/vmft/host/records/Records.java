@@ -50,6 +50,7 @@ import vmft.tls.Hosts.Host;
  * ~host/HOST          version   {@link HostFacts}
  * ~host/HOST+links    version   {@link LinkRecord}
  * ~~text/DIGEST/PART  1         a part of a {@link Blueprint}: JSON in Base64
+ * ~~name/DIGEST       version   the address of a new host with that name, or "(free)"
  * </pre>
  *
  * <p>Each key ends with a hash, as the name of every machine does, so only the hosts can write it.
