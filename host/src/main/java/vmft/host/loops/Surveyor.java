@@ -26,6 +26,9 @@ public final class Surveyor {
   /** Between two surveys for one machine, unless its term or its settings change. */
   private static final Duration PERIOD = Duration.ofSeconds(4);
 
+  /** Until a copy is tried again in the room in which it has failed. The data may shrink. */
+  private static final Duration COPY_RETRY = Duration.ofHours(1);
+
   /** The probes of this host. Every method may block. */
   public interface Host {
     MachineFiles files(String machine);
@@ -80,8 +83,10 @@ public final class Surveyor {
     /** What a replica would write, as of the live replica's last answer; 0 if that is unknown. */
     private long neededBytes;
 
-    /** The room in which a copy has failed. It stands in for an unknown need. */
+    /** The room in which a copy has failed, and when. The need may be unknown, or too low. */
     private long tooFewBytes;
+
+    private long tooFewAt;
 
     private boolean hasHalfCopy;
     private Optional<Obstacle> failure = Optional.empty();
@@ -170,6 +175,7 @@ public final class Surveyor {
         neededBytes = 0;
         tooFewBytes = 0;
       }
+      tooFewBytes = loop.since(tooFewAt).compareTo(COPY_RETRY) < 0 ? tooFewBytes : 0;
       surveyed = machine;
       surveyedAt = loop.now();
       boolean isWitness =
@@ -219,6 +225,7 @@ public final class Surveyor {
                 hasHalfCopy = room.isPresent();
                 if (isNew && room.filter(Room::isExhausted).isPresent()) {
                   tooFewBytes = room.get().totalBytes();
+                  tooFewAt = loop.now();
                 }
                 return null;
               });
@@ -234,7 +241,7 @@ public final class Surveyor {
                       ? Promise.of(Optional.empty())
                       : askNeed(blueprint, live)
                           .then(done -> loop.call(() -> files.room(blueprint)))
-                          .map(it -> it.obstacleTo(neededBytes > 0 ? neededBytes : tooFewBytes)));
+                          .map(it -> it.obstacleTo(Math.max(neededBytes, tooFewBytes))));
     }
 
     private Promise<Void> askNeed(Blueprint blueprint, Optional<HostAndPort> live) {

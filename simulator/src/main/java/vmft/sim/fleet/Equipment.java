@@ -44,6 +44,10 @@ final class Equipment {
     return Math.max(0, capacityBytes - usedBytes());
   }
 
+  boolean hasRoomForVolume() {
+    return freeBytes() >= VOLUME_BYTES + Room.RESERVE_BYTES;
+  }
+
   /** Copies a volume into a disk, as far as the reserve allows. */
   void fill(Disk copy) throws IOException {
     copy.bytes = Math.min(VOLUME_BYTES, copy.bytes + Math.max(0, freeBytes() - Room.RESERVE_BYTES));

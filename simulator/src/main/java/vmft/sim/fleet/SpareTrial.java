@@ -69,7 +69,12 @@ record SpareTrial(World world, HostFaults faults) {
     if (world.random.chance(50) && (lacksCard || world.reportsUsedBytes)) {
       world.runFor(SURVEY);
       List<String> named = new Status(world).spares(truth.name);
-      Violation.unless(named.isEmpty(), SPARE, () -> named + " for " + truth.name);
+      for (Node spare : spares) {
+        // Another machine may have made room meanwhile.
+        boolean canTake = !lacksCard && spare.equipment.hasRoomForVolume();
+        Violation.unless(
+            canTake || !named.contains(spare.name), SPARE, () -> spare + " for " + truth.name);
+      }
     }
     Node drained =
         truth.survivors().stream()
