@@ -14,7 +14,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.Identity;
-import vmft.host.doctor.Examination;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
@@ -290,7 +289,7 @@ public final class Registry implements AutoCloseable {
 
   /** The hosts whose part of the arbiter accepts connections. Takes up to a few seconds. */
   public Set<String> listening() {
-    return Examination.listening(hosts);
+    return LinkProbe.listening(ArbiterGroup.of(hosts));
   }
 
   /** See {@link Advice#noMajority}. */

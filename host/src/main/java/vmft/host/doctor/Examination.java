@@ -42,14 +42,6 @@ public final class Examination {
     }
   }
 
-  /** The hosts whose part of the arbiter accepts connections. */
-  public static Set<String> listening(Hosts hosts) {
-    Map<String, HostReport.Step> reached =
-        atOnce(ArbiterGroup.of(hosts).members(), Examiner::connect);
-    reached.values().removeIf(it -> it != HostReport.Step.CONNECTION);
-    return reached.keySet();
-  }
-
   private Diagnosis run() {
     Set<String> answering = ofAnswering(this::greet).keySet();
     Map<String, Diagnosis.Clock> clocks = ofAnswering(this::clock);

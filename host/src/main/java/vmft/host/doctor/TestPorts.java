@@ -9,11 +9,10 @@ import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Proxy;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -21,6 +20,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import vmft.core.Daemon;
 import vmft.run.Ports;
+import vmft.tas.raft.LinkProbe;
 
 /**
  * A free port of the replicas' range and one of their services' range, which other hosts try to
@@ -104,12 +104,7 @@ final class TestPorts implements Closeable {
   }
 
   static boolean connects(String address, int port) {
-    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-      socket.connect(new InetSocketAddress(address, port), CONNECT_MILLIS);
-      return true;
-    } catch (IOException e) {
-      return false;
-    }
+    return LinkProbe.connects(address, port, Duration.ofMillis(CONNECT_MILLIS));
   }
 
   private static boolean echoes(String address, Offer offer) {

@@ -1,13 +1,18 @@
 package vmft.tas.raft;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
+import vmft.core.Daemon;
 import vmft.tas.Reached;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Frame.Kind;
@@ -26,6 +31,8 @@ public final class LinkProbe implements AutoCloseable {
   /** More than an Ethernet frame carries. Servers ignore the body of this request. */
   private static final byte[] PADDING = new byte[2048];
 
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+
   private final TlsSettings tls;
   private final Duration timeout;
   private final Map<Member, ServerConnection> connections = new HashMap<>();
@@ -34,6 +41,30 @@ public final class LinkProbe implements AutoCloseable {
   public LinkProbe(TlsSettings tls, Duration timeout) {
     this.tls = tls;
     this.timeout = timeout;
+  }
+
+  /** The hosts whose port accepts connections, as even that of a starved process does. Blocks. */
+  public static Set<String> listening(ArbiterGroup group) {
+    Map<String, CompletableFuture<Boolean>> attempts = new HashMap<>();
+    for (Member server : group.members()) {
+      attempts.put(
+          server.id(),
+          CompletableFuture.supplyAsync(
+              () -> connects(server.host(), server.port(), CONNECT_TIMEOUT),
+              it -> Daemon.start("link-probe", it)));
+    }
+    attempts.values().removeIf(it -> !it.join());
+    return Set.copyOf(attempts.keySet());
+  }
+
+  /** Whether a TCP port accepts a connection. Blocks. */
+  public static boolean connects(String address, int port, Duration timeout) {
+    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+      socket.connect(new InetSocketAddress(address, port), (int) timeout.toMillis());
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   /** Blocks. Any answer counts, also a refusal and the greeting of an earlier release. */
