@@ -242,7 +242,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
         .findFirst()
         .map(
             it ->
-                "Start vmft.service or ./vmft host %s. If it is lost, type ./vmft host remove %s, and then add a new host"
+                "Start vmft.service or ./vmft host %s, or reconnect it. If it is lost, type ./vmft host remove %s, and then add a new host"
                     .formatted(where, it))
         .orElse("After the maintenance, start vmft.service or ./vmft host " + where);
   }

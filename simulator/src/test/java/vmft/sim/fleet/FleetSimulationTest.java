@@ -355,9 +355,9 @@ class FleetSimulationTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "158|" + PromiseTrial.AGREEMENT,
+        "189|" + PromiseTrial.AGREEMENT,
         "1891|" + PromiseTrial.SURVIVAL,
-        "214|" + PromiseTrial.NAMED
+        "245|" + PromiseTrial.NAMED
       })
   void findsHealthThatIgnoresBrokenLinks(long first, String invariant) {
     assertFinds(
@@ -407,7 +407,7 @@ class FleetSimulationTest {
   void findsSpareOutsideTheNetworkOfTheMachine() {
     assertFinds(
         SpareTrial.SPARE,
-        781,
+        814,
         new Bugs() {
           @Override
           public boolean surveysNetwork() {
