@@ -55,9 +55,41 @@ final class DiskClientOptions {
                 : FileStore.open(Path.of(disk), false));
   }
 
+  /** Refuses what looks like a restore, and would only create a file with the machine's name. */
+  void refuseCopyIntoMachine(String from, String to) {
+    if (isFile(from) && isMachine(to)) {
+      throw VmftException.badInput(
+          "%s is a machine, whose volume this command only reads; to restore it, see --volume-from under 'Backups' in OPERATING.md. For a file, write ./%1$s",
+          to);
+    }
+  }
+
+  private static boolean isFile(String word) {
+    return Files.exists(Path.of(word)) && !Files.isDirectory(Path.of(word));
+  }
+
+  /** A word with a dot is taken for a file, so that copying images needs no arbiter. */
+  private boolean isMachine(String word) {
+    return Records.MACHINE_NAME.matcher(word).matches()
+        && !word.contains(".")
+        && (LocalMachine.named(word).exists()
+            || ListedMachines.ask(tls.settings(), word)
+                .fleet()
+                .filter(it -> it.names().contains(word))
+                .isPresent());
+  }
+
   /** The disk of a machine, if the word is no file but the name of one. */
   private Disks.Opening<BlockStore> ofMachine(String word, List<String> contexts) {
-    if (!Records.MACHINE_NAME.matcher(word).matches() || Files.exists(Path.of(word))) {
+    if (!Records.MACHINE_NAME.matcher(word).matches()) {
+      return source(word, contexts);
+    }
+    if (isFile(word)) {
+      if (isMachine(word)) {
+        throw VmftException.badInput(
+            "%s names both a machine and a file; write ./%1$s for the file, or type this in another folder for the machine",
+            word);
+      }
       return source(word, contexts);
     }
     LocalMachine local = LocalMachine.named(word);

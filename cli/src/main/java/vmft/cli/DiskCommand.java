@@ -104,6 +104,7 @@ final class DiskCommand extends Subcommand {
       @Option(names = "--verify", description = "Compare both disks afterwards.") boolean verify,
       @Mixin DiskClientOptions options) {
     List<String> contexts = List.of(Extent.ALLOCATION);
+    options.refuseCopyIntoMachine(from, to);
     try (BlockStore source = options.openSource(from, contexts)) {
       if (source instanceof CheckedImage volume && !volume.hadTable()) {
         note("this copy of the volume has no checksums, so damage to it would go unnoticed");

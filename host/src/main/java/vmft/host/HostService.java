@@ -268,6 +268,12 @@ public record HostService(
       if (!resting.isEmpty()) {
         reasons.add("no host that is up has the data of " + String.join(", ", resting));
       }
+      List<String> halved = Keepers.keptAlsoOn(fleet, name);
+      if (!halved.isEmpty()) {
+        reasons.add(
+            "until another host has fetched one, there is only one other copy of "
+                + String.join(", ", halved));
+      }
       if (fleet.host(name).flatMap(HostRecord::facts).filter(it -> it.setAside() > 0).isPresent()) {
         reasons.add("it has copies of machines that are set aside");
       }

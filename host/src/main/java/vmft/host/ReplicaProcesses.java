@@ -58,7 +58,7 @@ record ReplicaProcesses(Hosts hosts, TlsSettings tls, HostService.Launcher launc
   }
 
   @Override
-  public Optional<Obstacle> networkObstacle(Blueprint blueprint) {
+  public Optional<Obstacle> networkObstacle(Blueprint blueprint, boolean runsElsewhere) {
     if (!blueprint.sharesCard()) {
       return blueprint
           .get(Setting.BRIDGE)
@@ -66,8 +66,12 @@ record ReplicaProcesses(Hosts hosts, TlsSettings tls, HostService.Launcher launc
           .map(it -> new Obstacle(Kind.NETWORK, "has no bridge %s; create it there".formatted(it)));
     }
     String network = "in the network of " + blueprint.addresses().get(0);
-    return switch (Attachment.toNetworkOf(blueprint.addresses())) {
+    return switch (Attachment.toNetworkOf(blueprint.addresses(), runsElsewhere)) {
       case PRESENT -> Optional.empty();
+      case CUT_OFF ->
+          Optional.of(
+              new Obstacle(
+                  Kind.CABLE, "hears no other host %s; check its switch port".formatted(network)));
       case NO_CARRIER ->
           Optional.of(
               new Obstacle(Kind.CABLE, "has no carrier %s; check its cable".formatted(network)));

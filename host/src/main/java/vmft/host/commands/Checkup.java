@@ -28,6 +28,7 @@ import vmft.host.loops.ClusterClient;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
+import vmft.host.records.Fitness;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
@@ -165,6 +166,7 @@ public record Checkup(
     }
     List<String> spares = new ArrayList<>(fleet.spares(machine));
     spares.retainAll(voting);
+    spares.removeIf(it -> fleet.fitness(it, machine).flatMap(Fitness::obstacle).isPresent());
     Collections.sort(spares);
     if (!spares.isEmpty() && holder.filter(Checkup::addsBackup).isPresent()) {
       text.append(", ").append(String.join(" or ", spares)).append(" is joining");

@@ -84,6 +84,13 @@ public record Drain(Fleet fleet, String host) {
    */
   public String whereCopiesAre(String name) {
     Keepers keepers = new Keepers(fleet, fleet.machine(name));
+    if (keepers.hosts().contains(host) && !keepers.dependOn(host)) {
+      return Advice.withCauses(
+              "WARNING: %s does not run, and no other host has taken over its second copy from %s"
+                  .formatted(name, host),
+              fleet.complaints(fleet.machine(name)))
+          + ". Without this host, it has only one.";
+    }
     if (!keepers.dependOn(host)) {
       return keepers
           .sentence()

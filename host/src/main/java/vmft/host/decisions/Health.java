@@ -278,7 +278,11 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
       if (disk != null && disk.isSick() && (lacksMore || user.isPresent())) {
         gaps.add(new Gap(Kind.HOST_DISK, Advice.sickDisk(host.name(), disk)));
       } else if (disk != null && user.filter(disk::isAlmostFullFor).isPresent()) {
-        gaps.add(new Gap(Kind.HOST_DISK, disk.describe(host.name()) + "; make room there"));
+        gaps.add(
+            new Gap(
+                Kind.HOST_DISK,
+                "%s; make room there, up to %d MiB"
+                    .formatted(disk.describe(host.name()), HostDisk.ENOUGH_MIB)));
       } else if (lacksMore && host.present().isEmpty()) {
         host.facts()
             .flatMap(it -> sickness(host.name(), it))

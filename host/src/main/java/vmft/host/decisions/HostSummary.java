@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import vmft.host.records.Blueprint;
 import vmft.host.records.Fitness;
 import vmft.host.records.Fleet;
-import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
@@ -51,7 +51,13 @@ public record HostSummary(
 
   private static String problems(HostRecord host, Fleet fleet) {
     List<String> problems = new ArrayList<>();
-    host.disk().filter(HostDisk::isSick).ifPresent(it -> problems.add(it.describe(host.name())));
+    List<Blueprint> users =
+        fleet.machinesOn(host.name()).stream()
+            .flatMap(it -> fleet.machine(it).blueprint().stream())
+            .toList();
+    host.disk()
+        .filter(it -> it.isSick() || users.stream().anyMatch(it::isAlmostFullFor))
+        .ifPresent(it -> problems.add(it.describe(host.name())));
     for (String name : fleet.names()) {
       Fitness fitness = new Fitness(host, fleet.machine(name));
       fitness.complaint().ifPresent(it -> problems.add("for %s, %s".formatted(name, it)));

@@ -47,6 +47,17 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
         .toList();
   }
 
+  /** The machines that do not run, and of which a host has one of two copies. */
+  public static List<String> keptAlsoOn(Fleet fleet, String host) {
+    return fleet.names().stream()
+        .filter(
+            it -> {
+              Keepers keepers = new Keepers(fleet, fleet.machine(it));
+              return keepers.hosts().contains(host) && !keepers.dependOn(host);
+            })
+        .toList();
+  }
+
   /** The members whose copy is not known to be missing or old; the holder's host comes first. */
   public List<String> hosts() {
     return machine.keepers().stream()

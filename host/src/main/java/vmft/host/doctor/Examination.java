@@ -85,7 +85,7 @@ public final class Examination {
               () ->
                   giveUp(
                       host,
-                      "it declines this check; upgrade it if it runs 1.0.0, or else see its log"));
+                      "it declines this check; free its ports 7200-7299 and 7500-7699 if other programs use them, or upgrade it if it runs 1.0.0"));
     } catch (IOException e) {
       return giveUp(
           host,

@@ -36,8 +36,12 @@ public final class Surveyor {
     /** Why this host cannot start the process of a replica. */
     Optional<Obstacle> launchObstacle();
 
-    /** Why it cannot connect a machine to its clients' network. */
-    Optional<Obstacle> networkObstacle(Blueprint blueprint);
+    /**
+     * Why it cannot connect a machine to its clients' network.
+     *
+     * @param runsElsewhere whether another host runs it, and should be heard there
+     */
+    Optional<Obstacle> networkObstacle(Blueprint blueprint, boolean runsElsewhere);
 
     /**
      * Why its release cannot continue the machine of a live replica.
@@ -207,7 +211,7 @@ public final class Surveyor {
       return ofRoom.then(
           first ->
               askRelease(machine, live)
-                  .then(done -> loop.call(() -> ofService(blueprint)))
+                  .then(done -> loop.call(() -> ofService(machine, blueprint)))
                   .map(last -> first.or(() -> ofRelease).or(() -> last)));
     }
 
@@ -282,8 +286,12 @@ public final class Surveyor {
               silence -> Promise.done());
     }
 
-    private Optional<Obstacle> ofService(Blueprint blueprint) {
-      return host.launchObstacle().or(() -> host.networkObstacle(blueprint));
+    private Optional<Obstacle> ofService(MachineRecord machine, Blueprint blueprint) {
+      boolean runsElsewhere =
+          machine.hasReplica()
+              && !machine.holder().host().equals(files.host())
+              && !machine.isSilentFor(HostFacts.DEAD);
+      return host.launchObstacle().or(() -> host.networkObstacle(blueprint, runsElsewhere));
     }
 
     private Promise<Void> report(MachineRecord machine) {

@@ -19,7 +19,7 @@ public record HostDisk(String name, State state, long roomMiB, long foundMillis)
   private static final int FOUND_BYTES = 22;
 
   /** With this much room, no machine's volume or store is about to fill the disk. */
-  private static final long ENOUGH_MIB = 256;
+  public static final long ENOUGH_MIB = 256;
 
   /** Every state but the first makes the disk <em>sick</em>. */
   public enum State {
@@ -60,8 +60,7 @@ public record HostDisk(String name, State state, long roomMiB, long foundMillis)
 
   /** Whether the machine's volume or store may soon fill it. */
   public boolean isAlmostFullFor(Blueprint machine) {
-    long volume = machine.volume().map(it -> it.bytes() >> 20).orElse(0L);
-    return roomMiB < Math.min(ENOUGH_MIB, volume + (machine.isDurable() ? machine.memoryMiB() : 0));
+    return roomMiB < Math.min(ENOUGH_MIB, Room.neededBy(machine, Long.MAX_VALUE) >> 20);
   }
 
   /** For example "the disk /data of a is full". */

@@ -34,17 +34,17 @@ public record Room(long freeBytes, long heldBytes) {
     return freeBytes + heldBytes;
   }
 
-  /** Empty if a copy of this size fits. */
+  /** Empty if a copy of this size fits. The advice asks for enough to be protected afterwards. */
   public Optional<Obstacle> obstacleTo(long bytes) {
-    long missing = bytes + RESERVE_BYTES - totalBytes();
-    if (bytes <= 0 || missing <= 0) {
+    if (bytes <= 0 || bytes + RESERVE_BYTES <= totalBytes()) {
       return Optional.empty();
     }
+    long missing = bytes + (HostDisk.ENOUGH_MIB << 20) - totalBytes();
     long step = Math.max(STEP_MIB, Long.highestOneBit(missing >> 20) / 8);
     return Optional.of(
         new Obstacle(
             Obstacle.Kind.ROOM,
-            "lacks room for its data; free at least %d MiB on that host's disk"
+            "lacks room for its data; free %d MiB on that host's disk"
                 .formatted(((missing >> 20) / step + 1) * step)));
   }
 }

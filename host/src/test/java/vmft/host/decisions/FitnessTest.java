@@ -143,7 +143,7 @@ class FitnessTest {
   @Test
   void roomCountsOlderCopiesAndLeavesTheReserve() {
     assertThat(new Room(350 * MIB, 0).obstacleTo(450 * MIB).orElseThrow().text())
-        .contains("free at least 192 MiB");
+        .contains("free 384 MiB");
     assertThat(new Room(513 * MIB, 0).obstacleTo(450 * MIB)).isPresent();
     assertThat(new Room(514 * MIB, 0).obstacleTo(450 * MIB)).isEmpty();
     assertThat(new Room(100 * MIB, 440 * MIB).obstacleTo(450 * MIB)).isEmpty();

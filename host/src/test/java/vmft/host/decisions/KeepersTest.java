@@ -20,6 +20,7 @@ import vmft.host.records.Description.Wanted;
 import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.Obstacle;
 import vmft.host.records.Progress;
 import vmft.host.records.ProgressRecord;
 import vmft.host.records.Situation;
@@ -100,6 +101,21 @@ class KeepersTest {
 
     assertThat(hosts.step(keeper("b")))
         .isInstanceOfSatisfying(Start.class, it -> assertThat(it.resumes()).isTrue());
+  }
+
+  @Test
+  void drainAndRemovalWarnIfNoHostHasRoomForTheSecondCopy() {
+    fetchedBy("b");
+    Obstacle full = new Obstacle(Obstacle.Kind.ROOM, "lacks room");
+    hosts.write(hosts.records.obstacle(NAME, "c", new Obstacle.Report(1, Optional.of(full))));
+    hosts.drains("a");
+
+    assertThat(keepers().candidates()).isEmpty();
+    assertThat(new Drain(hosts.fleet(), "a").whereCopiesAre(NAME))
+        .startsWith("WARNING")
+        .contains("(c lacks room)", "it has only one");
+    assertThat(Keepers.keptAlsoOn(hosts.fleet(), "a")).containsExactly(NAME);
+    assertThat(Keepers.keptAlsoOn(hosts.fleet(), "c")).isEmpty();
   }
 
   @Test

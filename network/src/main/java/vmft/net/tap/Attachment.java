@@ -4,17 +4,26 @@ import com.sun.jna.LastErrorException;
 import java.util.List;
 import vmft.net.address.IpAddress;
 
-/** How this host is connected to the network of a machine's clients. It needs no rights. */
+/** How this host is connected to the network of a machine's clients. */
 public enum Attachment {
   PRESENT,
+  /** The card has carrier, but the other hosts' greetings have ceased. */
+  CUT_OFF,
   NO_CARRIER,
   MISSING;
 
-  /** For a machine that has these addresses at a card of its host. */
-  public static Attachment toNetworkOf(List<IpAddress> addresses) {
+  /**
+   * For a machine that has these addresses at a card of its host.
+   *
+   * @param runsElsewhere whether another host has a replica of it, and so is in that network
+   */
+  public static Attachment toNetworkOf(List<IpAddress> addresses, boolean runsElsewhere) {
     try {
-      String card = HostNetwork.routes().deviceFor(addresses);
-      return new NetworkDevice(card).isRunning() ? PRESENT : NO_CARRIER;
+      NetworkDevice card = new NetworkDevice(HostNetwork.routes().deviceFor(addresses));
+      if (!card.isRunning()) {
+        return NO_CARRIER;
+      }
+      return runsElsewhere && GreetingListener.isCutOff(card) ? CUT_OFF : PRESENT;
     } catch (IllegalArgumentException | LastErrorException e) {
       return MISSING;
     }

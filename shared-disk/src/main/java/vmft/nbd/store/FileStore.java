@@ -131,7 +131,8 @@ public final class FileStore implements BlockStore {
     try {
       if (file.channel().tryLock(0, Long.MAX_VALUE, readOnly) == null) {
         throw new IOException(
-            "image %s: locked by another program; stop the server that uses it".formatted(path));
+            "image %s: locked by another program; stop the server that uses it, or wait for the copy"
+                .formatted(path));
       }
       if (file.channel().size() == 0) {
         throw new IOException(

@@ -171,7 +171,7 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
   }
 
   @Override
-  public Optional<Obstacle> networkObstacle(Blueprint blueprint) {
+  public Optional<Obstacle> networkObstacle(Blueprint blueprint, boolean runsElsewhere) {
     return node.equipment.networkObstacle(blueprint).filter(it -> world.bugs.surveysNetwork());
   }
 

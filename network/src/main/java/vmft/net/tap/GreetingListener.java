@@ -1,0 +1,62 @@
+package vmft.net.tap;
+
+import com.sun.jna.LastErrorException;
+import java.util.HashMap;
+import java.util.Map;
+import vmft.net.address.CardFilter;
+import vmft.net.address.Hearing;
+import vmft.packet.MacAddress;
+
+/** Connects a {@link Hearing} to a card, for as long as the process runs. Thread-safe. */
+final class GreetingListener {
+  /** Frames to read at one look. The socket holds fewer, so this limits only a flood. */
+  private static final int MAX_FRAMES = 4096;
+
+  /** Enough for the headers and the signature of any message. */
+  private static final int FRAME_BYTES = 128;
+
+  /** By the name of the card. */
+  private static final Map<String, GreetingListener> ALL = new HashMap<>();
+
+  private final int index;
+  private final int socket;
+  private final Hearing hearing = new Hearing();
+
+  private GreetingListener(NetworkDevice card) {
+    index = card.index();
+    socket = Linux.packetSocket();
+    try {
+      CardSockets.listen(socket, index, CardFilter.ofNeighbourMessages(card.macAddress()));
+    } catch (LastErrorException e) {
+      Linux.close(socket);
+      throw e;
+    }
+  }
+
+  /** See {@link Hearing#isCutOff}. False without the right to listen. */
+  static synchronized boolean isCutOff(NetworkDevice card) {
+    try {
+      GreetingListener known = ALL.get(card.name());
+      if (known != null && known.index != card.index()) { // the card was created anew
+        Linux.close(ALL.remove(card.name()).socket);
+      }
+      return ALL.computeIfAbsent(card.name(), it -> new GreetingListener(card))
+          .look(card.macAddress());
+    } catch (LastErrorException e) {
+      return false;
+    }
+  }
+
+  private boolean look(MacAddress own) {
+    try {
+      for (int i = 0; i < MAX_FRAMES; i++) {
+        byte[] frame = new byte[FRAME_BYTES];
+        Linux.read(socket, frame, frame.length);
+        hearing.onFrame(frame, own, AddressPort.now());
+      }
+    } catch (LastErrorException e) {
+      // No frame waits, or the card was down.
+    }
+    return hearing.isCutOff(AddressPort.now());
+  }
+}
