@@ -171,7 +171,7 @@ final class DurableReplica extends SimReplica {
 
   @Override
   public boolean fallBack(StoreException damage) {
-    if (files == null || refusesWrites()) {
+    if (files == null || refusesWrites() || node.syncFailedAt == world.now()) {
       return files != null && Recovery.fallBack(files);
     }
     Violation.unless(

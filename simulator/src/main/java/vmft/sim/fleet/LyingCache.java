@@ -52,6 +52,7 @@ final class LyingCache {
   /** The replicas may die before the arbiter learns that this store has failed. */
   private void onFailedSync(Node node) {
     count(node, "fails a sync of a store");
+    node.syncFailedAt = world.now();
     if (faults.mayStrike(node) && random.chance(70)) {
       throw new Node.Crash(() -> faults.interruptRecovery(node));
     }

@@ -82,6 +82,9 @@ final class Node {
   long sickUntil;
   long slowUntil;
 
+  /** When a single sync has last failed; -1 if none has. */
+  long syncFailedAt = -1;
+
   /** Accesses to the disk before {@link #crash}; 0 if none is due. */
   int fuse;
 
