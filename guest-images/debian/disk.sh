@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Builds the disk of a Debian guest. This computer downloads and unpacks the packages. Their scripts need a RISC-V processor, so
+# Builds the disk of a Debian guest. This computer downloads and unpacks the packages. Their scripts need root and the guest's processor, so
 # the guest boots once and runs them itself. Nothing here needs root.
 
 DISK_PACKAGES=('?essential' '?priority(required)' systemd-sysv udev kmod dbus iproute2 iputils-ping openssh-server less
@@ -40,7 +40,7 @@ unpack_disk() {
     fi
   done <"$PLAN"
   PROGRESS='^Unpacking|^unpacking|^creating' run_logged "$log" \
-    fakeroot "$DEBIAN/unpack" "$work/unpacked/disk.img" "$IMAGE_SIZE" "$work/settings" "$kernel" "${debs[@]}" ||
+    fakeroot "$DEBIAN/unpack" "$IMAGE_ARCH" "$work/unpacked/disk.img" "$IMAGE_SIZE" "$work/settings" "$kernel" "${debs[@]}" ||
     fail_for_step "unpack the packages" "$log"
   cp "$PLAN" "$work/unpacked/plan"
 }

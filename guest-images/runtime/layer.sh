@@ -75,7 +75,7 @@ unpack_for_installation() {
   say "unpacking ${#debs[@]} packages"
   install -D -t "$own" "$DEBIAN"/{install-scripts,make-layer,adopt}
   printf '%s\n' "${IMAGE_PACKAGES[@]}" >"$own/named"
-  PROGRESS='^Unpacking|^creating' run_logged "$2" fakeroot "$DEBIAN/unpack" "$1/disk.img" "$INSTALL_DISK_SIZE" "$1/settings" '' "${debs[@]}" ||
+  PROGRESS='^Unpacking|^creating' run_logged "$2" fakeroot "$DEBIAN/unpack" "$IMAGE_ARCH" "$1/disk.img" "$INSTALL_DISK_SIZE" "$1/settings" '' "${debs[@]}" ||
     fail_for_step "unpack the packages" "$2"
 }
 

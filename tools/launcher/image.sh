@@ -31,10 +31,10 @@ Builds a guest from Debian's packages. Needs no root.
   --package NAME   Add a Debian package and its dependencies. Repeat for more packages.
   --name NAME      Name of the guest (default: debian, or linux, or linux-PACKAGE for the first package).
   --memory MIB     Guest memory, 96 to 4096 (default: debian 512; linux 256, more for large packages).
+  --arch ARCH      Architecture: riscv64 or amd64 (default: riscv64). The default name of an amd64 guest ends in -amd64.
   --refresh        Look for newer packages.
 
 Only for linux:
-  --arch ARCH      Architecture: riscv64 or amd64 (default: riscv64). The default name of an amd64 guest ends in -amd64.
   --service NAME   Service to run (default: the one that belongs to a package you named, else none).
   --native         Also unpack the packages for this computer, as the reference of benchmarks.
 
@@ -142,8 +142,8 @@ ensure_guest_for() {
     " soak disk "* | " soak power "* | " soak machines "* | *" --guest"*) ;;
     " soak connections "* | " soak examples "*) ;; # builds its own, maybe with another release
     " soak compilers "*)
-      ensure_guest debian --name debian-compilers --memory 1536 --size 8G --package openjdk-21-jdk-headless \
-        --package nodejs --package gcc --package libc6-dev
+      ensure_guest debian --arch "$arch" --name "debian-compilers$(guest_suffix "$arch")" --memory 1536 --size 8G \
+        --package openjdk-21-jdk-headless --package nodejs --package gcc --package libc6-dev
       ;;
     " soak "* | " bench"*" linux "* | " bench"*" disk "* | " bench"*" volume "* | " bench"*" stream "* | " bench"*" cost "*) ensure_linux_guest ;;
   esac
@@ -211,7 +211,7 @@ choose_image() {
   read_image_options "$@"
   choose_architecture
   if [[ $IMAGE_KIND == debian ]]; then
-    IMAGE_NAME=${IMAGE_NAME:-debian} IMAGE_SERVICE=none IMAGE_MEMORY=${IMAGE_MEMORY:-512} IMAGE_SIZE=${IMAGE_SIZE:-4G}
+    IMAGE_NAME=${IMAGE_NAME:-debian$(guest_suffix "$IMAGE_ARCH")} IMAGE_SERVICE=none IMAGE_MEMORY=${IMAGE_MEMORY:-512} IMAGE_SIZE=${IMAGE_SIZE:-4G}
     read_ssh_keys
     check_own_files
   fi
@@ -232,11 +232,11 @@ choose_architecture() {
   IMAGE_CACHE=''
   case "$IMAGE_KIND $IMAGE_ARCH" in
     *" riscv64") ;;
-    "linux amd64")
+    "runtime amd64") fail 2 "services run only on riscv64; leave out --arch" ;;
+    *" amd64")
       # shellcheck disable=SC2034  # for packages.sh
       IMAGE_KERNEL=linux-image-cloud-amd64 IMAGE_CACHE=$(image_cache)/amd64-guests
       ;;
-    *" amd64") fail 2 "'image $IMAGE_KIND' builds only riscv64 guests; for amd64, use $VMFT_PROGRAM image linux --arch amd64" ;;
     *) fail 2 "--arch must be riscv64 or amd64, not '$IMAGE_ARCH'" ;;
   esac
 }
@@ -345,7 +345,7 @@ refuse_to_replace_used_disk() {
 image_inputs() {
   {
     printf '%s\n' "$LINUX_SUITE$(guest_suffix "$IMAGE_ARCH")" "$IMAGE_NAME" "$IMAGE_SERVICE" "$IMAGE_MEMORY" "$IMAGE_SIZE" "$IMAGE_KEYS" "${IMAGE_PACKAGES[@]}"
-    [[ $IMAGE_KIND != debian ]] || { sha256sum "$DEBIAN"/* && own_files_inputs; }
+    [[ $IMAGE_KIND != debian ]] || { (cd "$DEBIAN" && sha256sum -- *) && own_files_inputs; }
     [[ $IMAGE_KIND != runtime ]] || (cd "$RUNTIME" && find . -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum)
     cd "$LINUX" && find . -type f ! -name '*.md' ! -name compare-with-qemu -print0 | LC_ALL=C sort -z | xargs -0 sha256sum
   } | sha256sum | cut -c 1-64

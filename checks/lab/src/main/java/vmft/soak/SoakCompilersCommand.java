@@ -4,12 +4,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.cli.Ranges;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.demo.linux.Debian;
 import vmft.demo.linux.LinuxBoot;
+import vmft.demo.scenario.ArchitectureOption;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.RepeatedFailover;
 import vmft.machine.MachineConfig;
@@ -46,8 +48,10 @@ public final class SoakCompilersCommand extends Demo {
       paramLabel = "N",
       defaultValue = "1",
       description =
-          "Number of harts, up to " + MachineConfig.MAX_HARTS + " (default ${DEFAULT-VALUE}).")
+          "Number of CPUs, up to " + MachineConfig.MAX_HARTS + " (default ${DEFAULT-VALUE}).")
   private int harts;
+
+  @Mixin private ArchitectureOption arch;
 
   private Path guest;
 
@@ -58,11 +62,12 @@ public final class SoakCompilersCommand extends Demo {
     Ranges.require("--smp", harts, 1, MachineConfig.MAX_HARTS);
     guest =
         LinuxBoot.guest(
-            "debian --name "
-                + GUEST
+            arch.addTo("debian")
+                + " --name "
+                + arch.guest(GUEST)
                 + " --memory 1536 --size 8G --package openjdk-21-jdk-headless --package nodejs"
                 + " --package gcc --package libc6-dev",
-            GUEST);
+            arch.guest(GUEST));
   }
 
   @Override

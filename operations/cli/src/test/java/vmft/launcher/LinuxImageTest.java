@@ -486,6 +486,20 @@ class LinuxImageTest {
   }
 
   @Test
+  void debianForAmd64HasItsOwnNameAndKernel() throws Exception {
+    withToolsOfDebian("0");
+    machine.tool("x86_64-linux-gnu-gcc", "");
+
+    Result result = machine.vmftWith(environment(), "image", "debian", "--arch=amd64");
+
+    assertThat(result.exit()).as(result.err()).isZero();
+    assertThat(properties("debian-amd64"))
+        .containsEntry("disk", "disk.img")
+        .containsEntry("kernel-version", "6.12.1-cloud-amd64");
+    assertThat(machine.callsOf("fakeroot")).singleElement().asString().contains("unpack amd64 ");
+  }
+
+  @Test
   void interruptedDebianContinuesWithTheUnpackedDisk() throws Exception {
     withToolsOfDebian("1");
     Result failed = machine.vmftWith(environment(), "image", "debian");
@@ -516,7 +530,7 @@ class LinuxImageTest {
    */
   private void withToolsOfDebian(String exit) throws IOException {
     machine.withAllTools("17.0.1").tool("make", MAKE).tool("mke2fs", "");
-    machine.tool("fakeroot", "echo >\"$2\"; cp \"$4/etc/apt/sources.list.d/debian.sources\" ~");
+    machine.tool("fakeroot", "echo >\"$3\"; cp \"$5/etc/apt/sources.list.d/debian.sources\" ~");
     Files.writeString(
         folder.resolve("jdk/bin/java"),
         "#!/bin/sh\necho 'vmft: ended with %s after 9.1 s'\n".formatted(exit));
@@ -558,7 +572,7 @@ class LinuxImageTest {
     "linux --service ftp, unknown service 'ftp'; available: none counter httpd",
     "linux --service redis, service redis needs --package redis-server",
     "linux --arch arm64, --arch must be riscv64 or amd64",
-    "debian --arch amd64, builds only riscv64 guests",
+    "debian --arch arm64, --arch must be riscv64 or amd64",
     "linux --size 8G, unknown option '--size' of 'image linux'",
     "debian --service redis, unknown option '--service' of 'image debian'",
     "debian --size 100M, --size must be between 1G and 999G",
