@@ -3,6 +3,7 @@ package vmft.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,7 +40,11 @@ class BackupTest {
 
     c.run(0, fromManual("disk copy db db.img"));
     assertThat(a.run(0, fromManual("stop db"))).contains("saved on a");
-    shell("a", fromManual("tar -C ~/.local/share/vmft --sparse -czf machines.tgz hosts"));
+    shell(
+        "a",
+        fromManual(
+            "(cd ~/.local/share/vmft && find hosts/*/machine-db"
+                + " | tar --no-recursion --sparse -cz -T -) >db.tgz"));
     a.run(0, fromManual("start db"));
     a.typeLine("db", 2);
 
@@ -48,8 +53,7 @@ class BackupTest {
       Folders.delete(folder.resolve(host + "/data/vmft"));
     }
     shell(
-        "a",
-        fromManual("mkdir -p ~/.local/share/vmft && tar -C ~/.local/share/vmft -xzf machines.tgz"));
+        "a", fromManual("mkdir -p ~/.local/share/vmft && tar -C ~/.local/share/vmft -xzf db.tgz"));
     Computer.startHosts(hosts);
     assertThat(a.run(0, "status")).contains("db", "volume and memory", "./vmft recover");
     a.run(0, fromManual("recover db"));
@@ -70,11 +74,13 @@ class BackupTest {
   }
 
   private void shell(String host, String command) throws IOException, InterruptedException {
-    ProcessBuilder shell =
-        new ProcessBuilder("sh", "-c", command.replace("~/.local/share", "data"));
-    assertThat(shell.directory(folder.resolve(host).toFile()).start().waitFor())
-        .as(command)
-        .isZero();
+    Process shell =
+        new ProcessBuilder("sh", "-c", command.replace("~/.local/share", "data"))
+            .directory(folder.resolve(host).toFile())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(shell.waitFor()).as(command + "\n" + output).isZero();
   }
 
   private void assertVolume(Computer host, Path expected) throws IOException, InterruptedException {

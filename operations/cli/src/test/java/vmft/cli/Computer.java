@@ -135,9 +135,12 @@ final class Computer implements AutoCloseable {
     while (true) {
       String status = run(0, "status --json " + name);
       for (JsonNode replica : Json.read(status, JsonNode.class).orElseThrow()) {
+        // It is 0 if only the replica's host has reported it, and not its own socket.
+        long process = replica.path("process").asLong();
         if (replica.at("/health/level").asText().equals("PROTECTED")
-            && replica.at("/status/state").asText().equals(role)) {
-          return ProcessHandle.of(replica.get("process").asLong()).orElseThrow();
+            && replica.at("/status/state").asText().equals(role)
+            && process != 0) {
+          return ProcessHandle.of(process).orElseThrow();
         }
       }
       assertThat(System.nanoTime()).as(status).isLessThan(deadline);
