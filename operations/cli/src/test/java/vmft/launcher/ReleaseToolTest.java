@@ -3,6 +3,7 @@ package vmft.launcher;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -41,6 +42,23 @@ class ReleaseToolTest {
         .filteredOn(call -> call.endsWith("vmft.cli.Main replay old.trace --json"))
         .hasSize(2)
         .allSatisfy(call -> assertThat(call).contains("/.cache/vmft/releases/" + commit));
+  }
+
+  @Test
+  void skippedArchivesAreAddedOnRequest() throws Exception {
+    String commit =
+        machine.bash("git init -q && " + COMMIT + "old && git rev-parse HEAD").out().strip();
+    assertThat(release(commit).exit()).isZero();
+    Path archive =
+        folder.resolve(
+            "home/.cache/vmft/releases/" + commit + "/checks/lab/target/classes-17.0.1.jsa");
+    Files.write(archive, new byte[0]);
+
+    assertThat(release(commit).err()).isEmpty();
+    Result again = machine.bash("VMFT_RELEASE_ARCHIVES=1 tools/release " + commit + " --version");
+
+    assertThat(again.exit()).isZero();
+    assertThat(again.err()).contains("building Java code");
   }
 
   @Test
