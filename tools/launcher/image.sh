@@ -130,10 +130,7 @@ ensure_guest_for() {
     " demo debian "*) [[ $arch != riscv64 ]] || ensure_guest debian --name debian-demo --package postgresql --package nginx ;;
     " demo linux "*) ensure_demo_guest --arch "$arch" ;;
     " bench "*) (run_java bench --check-options "${@:2}") >/dev/null || exit ;;& # its guests take minutes
-    " bench"*" programs "*)
-      ensure_linux_guest --name linux-bench --memory 2048 --native "${BENCH_PACKAGES[@]/#/--package=}"
-      ensure_linux_guest
-      ;;&
+    " bench"*" programs "*) ensure_bench_programs "$@" ;;&
     " bench"*" services "* | " bench"*" replay "*) ensure_bench_services "$@" ;;&
     " bench"*" durable "*) ensure_linux_guest --package redis-server ;;&
     " soak hosts"*" --bank "*) ;;
@@ -149,12 +146,33 @@ ensure_guest_for() {
   esac
 }
 
+# bench_architectures ARGUMENT...: those that --arch names.
+bench_architectures() {
+  local words=" ${*,,} " arch
+  [[ $words == *" --arch"* ]] || words=" --arch riscv64 "
+  for arch in riscv64 amd64; do
+    [[ ! $words =~ \ --arch[\ =][^\ ]*$arch ]] || echo "$arch"
+  done
+}
+
+# ensure_bench_programs ARGUMENT...
+ensure_bench_programs() {
+  local arch
+  for arch in $(bench_architectures "$@"); do
+    ensure_linux_guest --arch "$arch" --name "linux-bench$(guest_suffix "$arch")" --memory 2048 --native "${BENCH_PACKAGES[@]/#/--package=}"
+    ensure_linux_guest --arch "$arch"
+  done
+}
+
 # ensure_bench_services ARGUMENT...: all of them, or those that --only names.
 ensure_bench_services() {
-  local service
+  local service arch
   for service in redis postgresql nginx; do
-    [[ $* == *--only* && $* != *--only*$service* ]] ||
-      ensure_linux_guest --name "linux-bench-$service" --memory 1024 --native --package "$(<"$LINUX/services/$service/package")"
+    [[ $* != *--only* || $* == *--only*$service* ]] || continue
+    for arch in $(bench_architectures "$@"); do
+      ensure_linux_guest --arch "$arch" --name "linux-bench-$service$(guest_suffix "$arch")" --memory 1024 --native \
+        --package "$(<"$LINUX/services/$service/package")"
+    done
   done
 }
 

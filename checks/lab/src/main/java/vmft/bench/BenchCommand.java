@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -22,12 +24,14 @@ import vmft.cli.ExitStatus;
 import vmft.cli.Ranges;
 import vmft.cli.Subcommand;
 import vmft.cluster.ClusterException;
+import vmft.cluster.Lab;
 import vmft.core.Failure;
 import vmft.core.Program;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.demo.linux.LinuxBoot;
 import vmft.json.Json;
+import vmft.machine.Architecture;
 import vmft.setup.Engine;
 import vmft.setup.GuestFolder;
 import vmft.setup.Guests;
@@ -162,7 +166,7 @@ public final class BenchCommand extends Subcommand {
       split = ",",
       description =
           "Measure only these PROGRAMS, or services of SERVICES and REPLAY, such as lua,boot or redis; of COST, hosts, folder, web or recovery;"
-              + " of TAKEOVER, kill, freeze, kill-leader or freeze-leader; of VOLUME, alone or protected. SERVICES also takes protected, as in redis,protected.")
+              + " of TAKEOVER, kill, freeze, kill-leader or freeze-leader; of VOLUME, alone or protected. SERVICES also takes protected or address, as in redis,protected.")
   private List<String> only = List.of();
 
   @Option(
@@ -181,6 +185,14 @@ public final class BenchCommand extends Subcommand {
               + " (default ${DEFAULT-VALUE}).")
   private int qemuRuns;
 
+  @Option(
+      names = "--arch",
+      paramLabel = "riscv64|amd64",
+      split = ",",
+      description =
+          "In PROGRAMS and SERVICES, measure machines of these architectures, such as riscv64,amd64 (default riscv64).")
+  private List<Architecture> architectures = List.of(Architecture.RISCV64);
+
   @Option(names = "--json", description = "Print the results as JSON.")
   private boolean json;
 
@@ -196,12 +208,13 @@ public final class BenchCommand extends Subcommand {
     Ranges.require("--repetitions", repetitions, 1, Long.MAX_VALUE);
     Set<Topic> chosen = topics.isEmpty() ? Topic.COMMON : EnumSet.copyOf(topics);
     checkComparison(chosen);
+    checkArchitectures(chosen);
     if (checkOptions) {
       return ExitStatus.OK.code();
     }
     images = images();
     if (!Collections.disjoint(
-        chosen, EnumSet.of(Topic.LINUX, Topic.DISK, Topic.VOLUME, Topic.STREAM, Topic.PROGRAMS))) {
+        chosen, EnumSet.of(Topic.LINUX, Topic.DISK, Topic.VOLUME, Topic.STREAM))) {
       linux = GuestFolder.read(LinuxBoot.guest("linux", guest));
     }
     List<Section> sections = new ArrayList<>();
@@ -248,7 +261,12 @@ public final class BenchCommand extends Subcommand {
 
   private void measure(Topic topic, Workbench bench) throws IOException, InterruptedException {
     report(topic.name());
-    Lineup lineup = new Lineup(bench, Optional.ofNullable(beside), qemuRuns);
+    Lineup lineup =
+        new Lineup(
+            bench,
+            Optional.ofNullable(beside),
+            qemuRuns,
+            List.copyOf(EnumSet.copyOf(architectures)));
     switch (topic) {
       case SPIN -> new SpeedBenchmark(bench, Guest.bare(images, "spin", quick)).measure();
       case MEMORY -> new SpeedBenchmark(bench, Guest.bare(images, "memory", quick)).measure();
@@ -277,18 +295,27 @@ public final class BenchCommand extends Subcommand {
         if (quick && only.isEmpty()) {
           names.removeAll(LONGEST_PROGRAMS);
         }
-        NativePackages packages = NativePackages.of(Guests.resolve("linux-bench"), "PROGRAMS");
-        new ProgramsBenchmark(lineup, names).measure(packages, Guest.linuxBoot(linux));
+        new ProgramsBenchmark(lineup, names)
+            .measure(lineup.packages("linux-bench", "PROGRAMS"), bootingGuests());
       }
       case REPLAY -> replay(lineup);
       case SERVICES -> {
         for (String name : selected(topic)) {
-          Path folder = Guests.resolve(Service.named(name).guestName());
-          new ServiceBenchmark(lineup, Service.named(name), NativePackages.of(folder, "SERVICES"))
-              .measure(only.contains(ServiceBenchmark.ONLY_PROTECTED));
+          Service service = Service.named(name);
+          new ServiceBenchmark(lineup, service, lineup.packages(service.guestName(), "SERVICES"))
+              .measure(only);
         }
       }
     }
+  }
+
+  private Map<Architecture, Guest> bootingGuests() {
+    Map<Architecture, Guest> guests = new EnumMap<>(Architecture.class);
+    for (Architecture each : architectures) {
+      Path folder = LinuxBoot.guest("linux --arch " + each, Guests.nameFor(guest, each));
+      guests.put(each, Guest.linuxBoot(GuestFolder.read(folder)));
+    }
+    return guests;
   }
 
   private void replay(Lineup lineup) throws IOException, InterruptedException {
@@ -332,11 +359,20 @@ public final class BenchCommand extends Subcommand {
     }
   }
 
+  private void checkArchitectures(Set<Topic> chosen) {
+    if (isGiven("--arch") && !EnumSet.of(Topic.PROGRAMS, Topic.SERVICES).containsAll(chosen)) {
+      throw VmftException.badInput("--arch works only with the topics PROGRAMS and SERVICES");
+    }
+    if (architectures.isEmpty()) {
+      throw VmftException.badInput("--arch: expected riscv64, amd64 or both");
+    }
+  }
+
   private void checkSelection(Set<Topic> chosen) {
+    List<String> ways = List.of(ServiceBenchmark.ONLY_PROTECTED, ServiceBenchmark.ONLY_ADDRESS);
     List<String> known = chosen.stream().flatMap(it -> it.parts().stream()).distinct().toList();
     for (String name : only.isEmpty() ? List.of("") : only) {
-      if (!known.contains(name)
-          && !(chosen.contains(Topic.SERVICES) && name.equals(ServiceBenchmark.ONLY_PROTECTED))) {
+      if (!known.contains(name) && !(chosen.contains(Topic.SERVICES) && ways.contains(name))) {
         throw VmftException.badInput(
             "--only: expected some of %s, found '%s'", String.join(", ", known), name);
       }
@@ -347,6 +383,9 @@ public final class BenchCommand extends Subcommand {
             "--only names none of the %s; add one of %s, or leave that topic out",
             topic, String.join(", ", topic.parts()));
       }
+    }
+    if (only.contains(ServiceBenchmark.ONLY_ADDRESS)) {
+      Lab.require(Program.named("--fast ./vmft bench SERVICES --only ") + String.join(",", only));
     }
   }
 

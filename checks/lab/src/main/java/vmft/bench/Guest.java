@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import vmft.cluster.Programs;
+import vmft.machine.Architecture;
 import vmft.setup.GuestFolder;
 
 /**
@@ -16,10 +17,6 @@ import vmft.setup.GuestFolder;
  */
 record Guest(
     Path image, List<String> vmftOptions, List<String> qemuOptions, List<Guest.Phase> phases) {
-
-  static final String QEMU = "qemu-system-riscv64";
-  static final String NO_QEMU =
-      "QEMU is not installed and therefore missing here: apt-get install qemu-system-misc";
 
   /**
    * A timed part of the guest's work.
@@ -74,9 +71,17 @@ record Guest(
 
   /** The command line of QEMU, with the guest's console on stdout. */
   List<String> qemu(List<String> options) {
-    List<String> qemu =
-        List.of(QEMU, "-M", "virt", "-nographic", "-name", "guest,debug-threads=on");
-    return Programs.concat(qemu, Programs.concat(qemuOptions, options));
+    return qemu(Architecture.RISCV64, options);
+  }
+
+  List<String> qemu(Architecture architecture, List<String> options) {
+    Qemu qemu = Qemu.of(architecture);
+    List<String> line = new ArrayList<>(qemu.command());
+    line.addAll(List.of("-nographic", "-name", "guest,debug-threads=on"));
+    for (String word : Programs.concat(qemuOptions, options)) {
+      line.add(line.get(line.size() - 1).equals("-append") ? word + qemu.bootArguments() : word);
+    }
+    return line;
   }
 
   /** QEMU's options for a random source and a network card, as vmft has them. */

@@ -5,21 +5,27 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.cli.JavaCommand;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
+import vmft.machine.Architecture;
+import vmft.setup.Guests;
 
 /**
  * The contenders of a comparison with native code: this vmft, maybe another one, and QEMU.
  *
  * @param other the launcher of another vmft
  * @param qemuRuns 0 leaves QEMU out
+ * @param architectures each machine competes once for each of them
  */
-record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
+record Lineup(
+    Workbench bench, Optional<Path> other, int qemuRuns, List<Architecture> architectures) {
   static final String NATIVE = "native";
   static final String VMFT = "vmft";
   static final String PROTECTED = "vmft protected";
@@ -31,9 +37,40 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
   static final String OTHER_VMFT = OTHER + VMFT;
   static final String OTHER_PROTECTED = OTHER + PROTECTED;
 
+  /** Precedes the name of a way to run an amd64 guest. Names without it mean riscv64. */
+  static final String AMD64 = "amd64 ";
+
+  /** A figure, and the figure that it is divided by. */
+  record Ratio(String name, String reference) {}
+
   /** A step of one contender. */
   interface Turn {
     void take(String contender) throws IOException, InterruptedException;
+  }
+
+  Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
+    this(bench, other, qemuRuns, List.of(Architecture.RISCV64));
+  }
+
+  static Architecture architectureOf(String contender) {
+    return contender.contains(AMD64) ? Architecture.AMD64 : Architecture.RISCV64;
+  }
+
+  static boolean isQemu(String contender) {
+    return contender.endsWith(QEMU);
+  }
+
+  /** Compares each machine with its twin of the other vmft, and amd64 with riscv64. */
+  static List<Ratio> ratiosAmong(List<String> machines) {
+    List<Ratio> ratios = new ArrayList<>();
+    for (String machine : machines) {
+      for (String twin : List.of(OTHER + machine, machine.replace(AMD64, ""))) {
+        if (!twin.equals(machine) && machines.contains(twin)) {
+          ratios.add(new Ratio(machine, twin));
+        }
+      }
+    }
+    return ratios;
   }
 
   /** A build that has skipped its archive, as those of tools/release do, leaves an empty file. */
@@ -46,9 +83,35 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
     return archives != null && Stream.of(archives).anyMatch(it -> it.length() == 0);
   }
 
-  /** Each vmft in one way. */
+  /** One way for each architecture. */
+  List<String> forEachArchitecture(String way) {
+    return architectures.stream().map(it -> it == Architecture.AMD64 ? AMD64 + way : way).toList();
+  }
+
+  /** The same for each vmft. */
   List<String> releases(String way) {
-    return other.isPresent() ? List.of(way, OTHER + way) : List.of(way);
+    return forEachArchitecture(way).stream()
+        .flatMap(it -> other.isPresent() ? Stream.of(it, OTHER + it) : Stream.of(it))
+        .toList();
+  }
+
+  /**
+   * The version of a guest for each architecture.
+   *
+   * @param topic of the benchmark that needs the guest
+   */
+  Map<Architecture, NativePackages> packages(String guest, String topic) throws IOException {
+    Map<Architecture, NativePackages> all = new LinkedHashMap<>();
+    for (Architecture each : architectures) {
+      String arguments = each == Architecture.RISCV64 ? topic : topic + " --arch " + each;
+      all.put(each, NativePackages.of(Guests.resolve(Guests.nameFor(guest, each)), arguments));
+    }
+    return all;
+  }
+
+  /** The architecture whose guest a contender uses. Native packages are the same for all. */
+  Architecture guestOf(String contender) {
+    return contender.equals(NATIVE) ? architectures.get(0) : architectureOf(contender);
   }
 
   /** Each vmft in each of these ways, and QEMU. */
@@ -57,8 +120,10 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
     for (String way : ways) {
       all.addAll(releases(way));
     }
-    if (qemuRuns > 0 && Workbench.isInstalled(Guest.QEMU)) {
-      all.add(QEMU);
+    if (qemuRuns > 0) {
+      forEachArchitecture(QEMU).stream()
+          .filter(it -> Qemu.of(architectureOf(it)).isInstalled())
+          .forEach(all::add);
     }
     return all;
   }
@@ -72,7 +137,7 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
   void takeTurnsAmong(List<String> contenders, Turn turn) throws IOException, InterruptedException {
     for (int run = 1; run <= bench.repetitions(); run++) {
       for (String contender : contenders) {
-        if (run <= qemuRuns || !contender.equals(QEMU)) {
+        if (run <= qemuRuns || !isQemu(contender)) {
           bench.progress("%d of %d: %s".formatted(run, bench.repetitions(), contender));
           turn.take(contender);
         }
@@ -121,11 +186,19 @@ record Lineup(Workbench bench, Optional<Path> other, int qemuRuns) {
   }
 
   /** Adds what to know about the conditions. */
-  void addNotes(Sheet sheet, NativePackages packages) throws IOException {
-    packages.differences().forEach(sheet::note);
+  void addNotes(Sheet sheet, Map<Architecture, NativePackages> packages) throws IOException {
+    for (NativePackages each : packages.values()) {
+      each.differences().forEach(sheet::note);
+    }
     other.ifPresent(it -> sheet.note("the other vmft is " + it));
-    if (qemuRuns > 0 && !Workbench.isInstalled(Guest.QEMU)) {
-      sheet.note(Guest.NO_QEMU);
+    if (architectures.size() > 1) {
+      sheet.note("machines without amd64 in their name are riscv64");
+    }
+    if (qemuRuns > 0) {
+      architectures.stream()
+          .map(Qemu::of)
+          .filter(it -> !it.isInstalled())
+          .forEach(it -> sheet.note(it.absence()));
     }
   }
 }

@@ -6,8 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import vmft.bench.Guest.Phase;
+import vmft.bench.Lineup.Ratio;
 import vmft.cluster.ClusterException;
 import vmft.cluster.Programs;
+import vmft.machine.Architecture;
 
 /**
  * How long real programs take in a guest, compared with the same packages on the host. The host
@@ -16,6 +18,8 @@ import vmft.cluster.Programs;
  */
 final class ProgramsBenchmark {
   static final String BOOT = "boot";
+  private static final String PROCESSES = "processes";
+  private static final String CPU = ", CPU";
 
   /** The headline is the geometric mean of these. */
   static final List<String> PROGRAMS =
@@ -23,8 +27,9 @@ final class ProgramsBenchmark {
           "xz", "zstd", "bzip2", "lua", "perl", "python", "ruby", "gawk", "jq", "sqlite", "gcc",
           "node");
 
-  /** The host has instructions for openssl's ciphers, and the other two measure the kernel. */
-  static final List<String> ALL = Programs.concat(PROGRAMS, List.of("openssl", "fork", BOOT));
+  /** The host has special instructions for cryptography, and the last three measure the kernel. */
+  static final List<String> ALL =
+      Programs.concat(PROGRAMS, List.of("openssl", "gcm", "rsa", "fork", PROCESSES, BOOT));
 
   private final Lineup lineup;
   private final List<String> names;
@@ -46,22 +51,24 @@ final class ProgramsBenchmark {
    * @param packages of the guest with the programs
    * @param booting the guest whose boot counts; the other one mostly unpacks its files
    */
-  void measure(NativePackages packages, Guest booting) throws IOException, InterruptedException {
+  void measure(Map<Architecture, NativePackages> packages, Map<Architecture, Guest> booting)
+      throws IOException, InterruptedException {
     List<String> programs = names.stream().filter(it -> !it.equals(BOOT)).toList();
     List<String> workload = Programs.concat(List.of("programs"), programs);
-    Guest guest = Guest.linux(packages.guest(), String.join(" ", workload));
     lineup.takeTurns(
         machines,
         contender -> {
           boolean isNative = contender.equals(Lineup.NATIVE);
           if (!programs.isEmpty()) {
+            NativePackages own = packages.get(lineup.guestOf(contender));
+            Guest guest = Guest.linux(own.guest(), String.join(" ", workload));
             Transcript transcript =
                 Session.run(
-                    contender, isNative ? packages.command(workload) : command(contender, guest));
+                    contender, isNative ? own.command(workload) : command(contender, guest));
             programs.forEach(program -> add(contender, program, transcript));
           }
           if (names.contains(BOOT) && !isNative) {
-            boot(contender, booting);
+            boot(contender, booting.get(lineup.guestOf(contender)));
           }
         });
     lineup.addNotes(compare(), packages);
@@ -72,12 +79,21 @@ final class ProgramsBenchmark {
     try (Session session = new Session(machine, command(machine, guest))) {
       session.await(boot.to());
       sheet(BOOT).add(machine, "s", session.transcript().seconds(boot));
+      // An amd64 kernel is unpacked before its first line.
+      addCpu(machine, BOOT, session.transcript().lap(new Phase(BOOT, "", boot.to())));
     }
   }
 
+  private void addCpu(String machine, String program, Lap lap) {
+    String since = program.equals(BOOT) ? ", since its start" : "";
+    sheet(program)
+        .note("CPU is the time of the machine's whole process" + since)
+        .add(machine + CPU, "s", lap.cpuNanos() / 1e9);
+  }
+
   private List<String> command(String machine, Guest guest) {
-    return machine.equals(Lineup.QEMU)
-        ? guest.qemu(List.of())
+    return Lineup.isQemu(machine)
+        ? guest.qemu(Lineup.architectureOf(machine), List.of())
         : lineup.vmft(machine, guest.arguments("run"));
   }
 
@@ -95,6 +111,9 @@ final class ProgramsBenchmark {
               .formatted(contender, program, found, expected));
     }
     sheet(program).add(contender, "s", transcript.seconds(Phase.workload(program)));
+    if (program.equals(PROCESSES) && !contender.equals(Lineup.NATIVE)) {
+      addCpu(contender, program, transcript.lap(Phase.workload(program)));
+    }
   }
 
   Sheet sheet(String name) {
@@ -107,12 +126,14 @@ final class ProgramsBenchmark {
 
   /** Adds the ratios, then the headline if any program counts for it. Returns the last sheet. */
   Sheet compare() {
+    List<Ratio> ratios = Lineup.ratiosAmong(machines);
     for (String name : names) {
       Sheet sheet = sheet(name);
       if (!name.equals(BOOT)) {
         machines.forEach(machine -> sheet.addRatio(machine, Lineup.NATIVE));
       }
-      lineup.other().ifPresent(it -> sheet.addRatio(Lineup.VMFT, Lineup.OTHER_VMFT));
+      ratios.forEach(it -> sheet.addRatio(it, ""));
+      ratios.forEach(it -> sheet.addRatio(it, CPU));
     }
     List<String> counted = names.stream().filter(PROGRAMS::contains).toList();
     if (counted.isEmpty()) {
@@ -125,7 +146,7 @@ final class ProgramsBenchmark {
                 "Real programs: geometric mean", "elapsed time of " + String.join(", ", counted));
     List<Sheet> sheets = counted.stream().map(this::sheet).toList();
     machines.forEach(machine -> means.addMean(machine + " / native", sheets));
-    lineup.other().ifPresent(it -> means.addMean("vmft / other vmft", sheets));
+    ratios.forEach(it -> means.addMean(it.name() + " / " + it.reference(), sheets));
     return means;
   }
 }

@@ -4,15 +4,23 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import vmft.bench.Lineup.Ratio;
 import vmft.bench.Service.Load;
+import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.ClusterException;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
+import vmft.cluster.VmftProcess;
 import vmft.core.DurableFile;
 import vmft.demo.scenario.Demo;
+import vmft.machine.Architecture;
+import vmft.setup.GuestFolder;
 
 /**
  * The throughput of a service in a guest, compared with the same packages on the host. Each run has
@@ -22,51 +30,86 @@ import vmft.demo.scenario.Demo;
  * and a published port. In a lab, a further one has an address instead, and clients have their own
  * host.
  */
-record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages) {
+record ServiceBenchmark(
+    Lineup lineup, Service service, Map<Architecture, NativePackages> packages) {
   /** With {@code --only}, this leaves out the machines without a backup. */
   static final String ONLY_PROTECTED = "protected";
+
+  /** This one also leaves out those with a published port. It needs a lab. */
+  static final String ONLY_ADDRESS = "address";
 
   private static final String MACHINE = "bench";
   private static final String AT_ADDRESS = "vmft at an address";
   private static final String CPU = ", CPU";
+  private static final String PRIMARY = ", primary";
+  private static final String PRIMARY_HOST = ", primary's host";
+  private static final String LOG = ", log";
+  private static final String IDLE_LOG = ", idle log";
+
+  /** Clients have ended at each reading, so they do not count. */
+  private static final Meter ALL_PROCESSES =
+      new Meter(CPU, "us", () -> cpuMicros(ProcessHandle.current().descendants().toList()));
+
+  /**
+   * A total that grows with each request.
+   *
+   * @param suffix follows the contender in the name of its figure
+   */
+  private record Meter(String suffix, String unit, Await.Attempt<Double> total) {}
 
   /**
    * @param rate requests a second
-   * @param cpuMicros of all processes but the client, for each request
+   * @param costs of one request
    */
-  private record Result(double rate, double cpuMicros) {}
+  private record Result(double rate, Map<Meter, Double> costs) {}
 
-  /** One section for each load. */
-  void measure(boolean onlyProtected) throws IOException, InterruptedException {
-    List<String> machines =
-        new ArrayList<>(
-            onlyProtected
-                ? lineup.releases(Lineup.PROTECTED)
-                : lineup.machines(Lineup.VMFT, Lineup.PROTECTED));
+  /**
+   * One section for each load.
+   *
+   * @param only the words of {@code --only}
+   */
+  void measure(List<String> only) throws IOException, InterruptedException {
+    List<String> machines = new ArrayList<>();
+    if (only.contains(ONLY_PROTECTED)) {
+      machines.addAll(lineup.releases(Lineup.PROTECTED));
+    } else if (!only.contains(ONLY_ADDRESS)) {
+      machines.addAll(lineup.machines(Lineup.VMFT, Lineup.PROTECTED));
+    }
     if (lineup.other().isPresent() && !Lab.isPresent()) {
       // Outside a lab only one host can open a port, which 8ae2b1e2 does not call PROTECTED.
-      machines.remove(Lineup.OTHER_PROTECTED);
+      machines.removeIf(it -> it.startsWith(Lineup.OTHER) && it.endsWith(Lineup.PROTECTED));
       sheet(service.loads().get(0))
           .note("to protect the other vmft too, run this in tools/lab up --fast");
     }
     if (Lab.isPresent()) {
-      machines.add(AT_ADDRESS);
+      machines.addAll(lineup.forEachArchitecture(AT_ADDRESS));
     }
     lineup.takeTurns(machines, this::run);
     for (Load load : service.loads()) {
       Sheet sheet = sheet(load);
       lineup.addNotes(sheet, packages);
       sheet.note("CPU is the time per request of all processes but the client");
+      sheet.note("primary is the CPU time of the thread that runs the primary's guest");
+      sheet.note("primary's host is the CPU time of all processes there");
+      sheet.note("log is per request; idle log is that of the server before its first request");
       sheet.note("all databases sync each commit to the same disk of this computer");
-      machines.stream().filter(sheet::has).forEach(it -> sheet.addRatio(it, Lineup.NATIVE));
-      if (sheet.has(Lineup.OTHER_VMFT)) {
-        sheet.addRatio(Lineup.VMFT, Lineup.OTHER_VMFT);
-      }
-      if (sheet.has(Lineup.OTHER_PROTECTED)) {
-        sheet.addRatio(Lineup.PROTECTED + CPU, Lineup.OTHER_PROTECTED + CPU);
-        sheet.addRatio(AT_ADDRESS + CPU, Lineup.OTHER_PROTECTED + CPU);
-      }
+      addRatios(sheet, machines);
     }
+  }
+
+  private static void addRatios(Sheet sheet, List<String> machines) {
+    machines.forEach(it -> sheet.addRatio(new Ratio(it, Lineup.NATIVE), ""));
+    machines.stream()
+        .filter(it -> sheet.has(it + PRIMARY))
+        .forEach(it -> sheet.addRatio(it + PRIMARY, Lineup.NATIVE + CPU));
+    for (String suffix : List.of("", CPU, PRIMARY, PRIMARY_HOST, LOG, IDLE_LOG)) {
+      Lineup.ratiosAmong(machines).forEach(it -> sheet.addRatio(it, suffix));
+    }
+    sheet.addRatio(new Ratio(AT_ADDRESS, Lineup.OTHER_PROTECTED), CPU);
+  }
+
+  private NativePackages packagesOf(String contender) {
+    return packages.get(lineup.guestOf(contender));
   }
 
   private Sheet sheet(Load load) {
@@ -75,15 +118,16 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
 
   private void run(String contender) throws IOException, InterruptedException {
     int port = Cluster.freePort().port();
-    if (contender.endsWith(Lineup.PROTECTED) || contender.equals(AT_ADDRESS)) {
+    if (contender.endsWith(Lineup.PROTECTED) || contender.endsWith(AT_ADDRESS)) {
       lineup.onHosts(contender, hosts -> runProtected(contender, hosts, port));
       return;
     }
     try (Session server = new Session(contender, command(contender, port))) {
       int warmUp = contender.endsWith(Lineup.VMFT) ? 8 : 2;
-      ServiceClient client = new ServiceClient(service, packages, server, "127.0.0.1", port);
+      ServiceClient client =
+          new ServiceClient(service, packagesOf(contender), server, "127.0.0.1", port);
       client.prepare();
-      applyLoads(client, warmUp, 3);
+      applyLoads(client, warmUp, 3, List.of(ALL_PROCESSES));
     }
   }
 
@@ -92,16 +136,16 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
     if (contender.equals(Lineup.NATIVE)) {
       return Programs.concat(
           List.of("env", "VMFT_VOLUME=" + data),
-          packages.command(service.script("", "serve", port)));
+          packagesOf(contender).command(service.script("", "serve", port)));
     }
     Path image = data.resolve("volume.img");
     DurableFile.resize(image, 1L << 30);
-    Guest guest =
-        Guest.linuxWith(
-            packages.guest(), packages.guest().append() + " vmft.volume=/data", List.of());
-    if (contender.equals(Lineup.QEMU)) {
+    GuestFolder folder = packagesOf(contender).guest();
+    Guest guest = Guest.linuxWith(folder, folder.append() + " vmft.volume=/data", List.of());
+    if (Lineup.isQemu(contender)) {
       String network = "hostfwd=tcp:127.0.0.1:" + port + "-:" + service.guestPort();
       return guest.qemu(
+          Lineup.architectureOf(contender),
           Programs.concat(Guest.qemuDevices(network), Guest.qemuDisk("volume", "file=" + image)));
     }
     return lineup.vmft(
@@ -113,7 +157,7 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
   private record WayIn(String option, String host, int port) {}
 
   private WayIn wayIn(String contender, int port) {
-    if (contender.equals(AT_ADDRESS)) {
+    if (contender.endsWith(AT_ADDRESS)) {
       return new WayIn("--address=" + Lab.GUEST_ADDRESS, Lab.GUEST_ADDRESS, service.guestPort());
     }
     return Lab.isPresent()
@@ -123,17 +167,23 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
 
   private void runProtected(String contender, HostGroup hosts, int port)
       throws IOException, InterruptedException {
-    String guest = packages.guest().files().kernel().toAbsolutePath().getParent().toString();
+    String guest =
+        packagesOf(contender).guest().files().kernel().toAbsolutePath().getParent().toString();
     WayIn way = wayIn(contender, port);
     hosts.startAll();
     hosts.up("a", List.of(guest, "--name=" + MACHINE, "--volume=/data:1G", way.option));
     long term = hosts.holder(MACHINE).term();
+    Meter log = new Meter(LOG, "B", () -> (double) hosts.holder(MACHINE).log().logBytes());
     try (Session console =
         new Session(contender, hosts.command("a", List.of("console", MACHINE)).command())) {
-      ServiceClient client = new ServiceClient(service, packages, console, way.host, way.port);
-      client.prepare();
+      ServiceClient client =
+          new ServiceClient(service, packagesOf(contender), console, way.host, way.port);
+      client.awaitAnswer();
       console.kill(); // it polls the arbiter
-      applyLoads(client, 55, 20);
+      double idle = growthPerSecond(log);
+      client.createData();
+      applyLoads(client, 55, 20, meters(hosts, log));
+      sheet(service.loads().get(0)).add(contender + IDLE_LOG, "B/s", idle);
     }
     hosts.requireProtection(MACHINE);
     if (hosts.holder(MACHINE).term() != term) {
@@ -142,11 +192,32 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
     }
   }
 
+  private static List<Meter> meters(HostGroup hosts, Meter log) throws InterruptedException {
+    VmftProcess host = hosts.process(hosts.fleet().machine(MACHINE).holder().host(), "host");
+    GuestThread primary =
+        host.tree().stream()
+            .flatMap(process -> GuestThread.find(process.pid(), "primary").stream())
+            .findFirst()
+            .orElseThrow(() -> new ClusterException(host.name() + " has no thread of a primary"));
+    return List.of(
+        ALL_PROCESSES,
+        new Meter(PRIMARY, "us", () -> primary.cpuNanos() / 1e3),
+        new Meter(PRIMARY_HOST, "us", () -> cpuMicros(host.tree())),
+        log);
+  }
+
+  private double growthPerSecond(Meter meter) throws IOException, InterruptedException {
+    double before = meter.total.get();
+    long start = System.nanoTime();
+    TimeUnit.SECONDS.sleep(lineup.bench().quick() ? 3 : 10);
+    return (meter.total.get() - before) / Demo.secondsSince(start);
+  }
+
   /**
    * @param warmUp seconds for all loads together, in which the JVMs compile the way of a request
    * @param seconds of each measurement
    */
-  private void applyLoads(ServiceClient client, int warmUp, int seconds)
+  private void applyLoads(ServiceClient client, int warmUp, int seconds, List<Meter> meters)
       throws IOException, InterruptedException {
     String contender = client.server().name();
     for (Load load : service.loads()) {
@@ -156,14 +227,17 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
           rate = warmUp(client, load, warmUp / service.loads().size());
         }
         lineup.bench().progress(contender + ": " + load.name());
-        Result result = apply(client, load, seconds, rate);
+        Result result = apply(client, load, seconds, rate, meters);
         sheet(load).add(contender, "1/s", result.rate);
-        sheet(load).add(contender + CPU, "us", result.cpuMicros);
+        result.costs.forEach(
+            (meter, cost) -> sheet(load).add(contender + meter.suffix, meter.unit, cost));
       } catch (ClusterException e) {
-        if (!contender.equals(Lineup.QEMU)) { // its failure must not cost the other figures
+        if (!Lineup.isQemu(contender)) { // its failure must not cost the other figures
           throw e;
         }
-        sheet(load).note(load.name() + " has no figure for QEMU, where its client has failed");
+        sheet(load)
+            .note(
+                load.name() + " has no figure for " + contender + ", where its client has failed");
       }
     }
   }
@@ -175,9 +249,9 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
   private double warmUp(ServiceClient client, Load load, int seconds)
       throws IOException, InterruptedException {
     long start = System.nanoTime();
-    double rate = apply(client, load, 1, service.coldRate()).rate;
+    double rate = apply(client, load, 1, service.coldRate(), List.of()).rate;
     while (Demo.secondsSince(start) < seconds) {
-      rate = apply(client, load, Math.max(1, seconds / 5), rate).rate;
+      rate = apply(client, load, Math.max(1, seconds / 5), rate, List.of()).rate;
     }
     return rate;
   }
@@ -186,20 +260,31 @@ record ServiceBenchmark(Lineup lineup, Service service, NativePackages packages)
    * Runs the client for about that time. One that counts requests ends early while the expected
    * rate is too low.
    */
-  private Result apply(ServiceClient client, Load load, long seconds, double expectedRate)
+  private Result apply(
+      ServiceClient client, Load load, long seconds, double expectedRate, List<Meter> meters)
       throws IOException, InterruptedException {
     long requests = (long) Math.ceil(seconds * expectedRate);
     long start = System.nanoTime();
-    double before = cpuSeconds();
+    Map<Meter, Double> before = read(meters);
     double rate = client.apply(load, seconds, requests);
-    double each = (cpuSeconds() - before) / service.requestsMade(rate, seconds, requests);
+    double made = service.requestsMade(rate, seconds, requests);
+    Map<Meter, Double> costs = read(meters);
+    costs.replaceAll((meter, after) -> (after - before.get(meter)) / made);
     return Demo.secondsSince(start) < seconds / 2.0
-        ? apply(client, load, seconds, rate)
-        : new Result(rate, each * 1e6);
+        ? apply(client, load, seconds, rate, meters)
+        : new Result(rate, costs);
   }
 
-  /** Clients have ended, so they do not count. */
-  private static double cpuSeconds() {
-    return Proc.cpuSeconds(ProcessHandle.current().descendants().toList());
+  private static Map<Meter, Double> read(List<Meter> meters)
+      throws IOException, InterruptedException {
+    Map<Meter, Double> totals = new LinkedHashMap<>();
+    for (Meter meter : meters) {
+      totals.put(meter, meter.total.get());
+    }
+    return totals;
+  }
+
+  private static double cpuMicros(List<ProcessHandle> processes) {
+    return Proc.cpuSeconds(processes) * 1e6;
   }
 }

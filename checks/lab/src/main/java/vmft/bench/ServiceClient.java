@@ -24,6 +24,11 @@ record ServiceClient(
 
   /** Waits until the server answers, and creates its data. */
   void prepare() throws IOException, InterruptedException {
+    awaitAnswer();
+    createData();
+  }
+
+  void awaitAnswer() throws IOException, InterruptedException {
     server.await("vmft: ready");
     if (service.isApplication()) {
       server.type(service.startCommands());
@@ -38,6 +43,9 @@ record ServiceClient(
         },
         ANSWER_TIMEOUT,
         server.name() + " did not answer");
+  }
+
+  void createData() throws IOException, InterruptedException {
     run("prepare", port);
   }
 

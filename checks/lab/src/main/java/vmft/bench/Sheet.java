@@ -44,6 +44,13 @@ final class Sheet {
         Arrays.stream(all.get(name).toArray()).map(it -> it / median).toArray());
   }
 
+  /** The same for the figures with this suffix, if both contenders have one. */
+  void addRatio(Lineup.Ratio ratio, String suffix) {
+    if (has(ratio.name() + suffix) && has(ratio.reference() + suffix)) {
+      addRatio(ratio.name() + suffix, ratio.reference() + suffix);
+    }
+  }
+
   /** Adds the geometric mean of a figure's medians, between those of its lows and its highs. */
   void addMean(String ratio, List<Sheet> sheets) {
     List<Figure> ratios = sheets.stream().map(it -> it.figure(ratio)).toList();

@@ -44,7 +44,7 @@ record SpeedBenchmark(Workbench bench, Guest guest) {
     all.put(
         "recording", () -> bench.run(guest, List.of("--trace=" + trace), trace.toFile()::length));
     all.put("protected", () -> bench.runPair(guest, List.of(), List.of()));
-    if (Workbench.isInstalled(Guest.QEMU)) {
+    if (Qemu.RISCV64.isInstalled()) {
       String recording = "shift=0,rr=record,rrfile=" + bench.scratch("qemu.rr");
       enter(all, "QEMU", "TCG", guest.qemu(List.of()));
       enter(all, "QEMU -icount", "TCG", guest.qemu(List.of("-icount", "shift=0")));
@@ -96,7 +96,7 @@ record SpeedBenchmark(Workbench bench, Guest guest) {
       addRatio(sheet, laps, "alone", "QEMU -icount");
       sheet.add("alone / QEMU, " + PROCESS, "", alone.over(laps.get("QEMU"), Lap::processNanos));
     } else {
-      sheet.note(Guest.NO_QEMU);
+      sheet.note(Qemu.RISCV64.absence());
     }
     if (laps.containsKey("native")) {
       addRatio(sheet, laps, "alone", "native");

@@ -62,7 +62,7 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
         sheet.note("a protected vmft before 1.0.0 has a shared disk instead of a volume");
       }
       if (lineup.qemuRuns() > 0 && !sheet.has(Lineup.QEMU)) {
-        sheet.note(Guest.NO_QEMU);
+        sheet.note(Qemu.RISCV64.absence());
       }
     }
   }

@@ -18,6 +18,11 @@ class BenchCommandTest {
     assertRefused("bench VOLUME --only redis", "alone, protected");
     assertRefused("bench COST --qemu-runs 0", "--qemu-runs");
     assertRefused("bench PROGRAMS --qemu-runs 4", "--qemu-runs");
+    assertRefused("bench --arch amd64", "PROGRAMS and SERVICES");
+    assertRefused("bench PROGRAMS VOLUME --arch amd64", "PROGRAMS and SERVICES");
+    assertRefused("bench PROGRAMS --arch ,", "--arch");
+    assertRefused("bench PROGRAMS --arch arm64", "--arch");
+    assertRefused("bench SERVICES --only redis,address", "tools/lab up");
   }
 
   @Test

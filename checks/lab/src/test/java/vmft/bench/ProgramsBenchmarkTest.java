@@ -14,6 +14,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import vmft.bench.Section.Figure;
+import vmft.machine.Architecture;
 
 class ProgramsBenchmarkTest {
   private static final String HOST = Lineup.NATIVE;
@@ -57,6 +58,31 @@ class ProgramsBenchmarkTest {
     assertThat(mean.high()).isCloseTo(Math.sqrt(32), within(1e-9));
     assertThat(figure(headline, "vmft / other vmft").median()).isCloseTo(1, within(1e-9));
     assertThat(headline.notes()).containsExactly("busy");
+  }
+
+  @Test
+  void amd64IsComparedWithNativeCodeAndWithRiscv64() {
+    Lineup both = new Lineup(bench, Optional.empty(), 0, List.of(Architecture.values()));
+    results = new ProgramsBenchmark(both, List.of("xz"));
+    add(HOST, "xz", 1);
+    add(VMFT, "xz", 4);
+    add("amd64 vmft", "xz", 2);
+
+    Section headline = sections().get(1);
+
+    assertThat(figure(headline, "vmft / native").median()).isCloseTo(4, within(1e-9));
+    assertThat(figure(headline, "amd64 vmft / native").median()).isCloseTo(2, within(1e-9));
+    assertThat(figure(headline, "amd64 vmft / vmft").median()).isCloseTo(.5, within(1e-9));
+  }
+
+  @Test
+  void amd64AloneLeavesRiscv64Out() {
+    Lineup amd64 = new Lineup(bench, Optional.of(Path.of("old")), 0, List.of(Architecture.AMD64));
+    List<String> machines = amd64.machines(VMFT);
+
+    assertThat(machines).containsExactly("amd64 vmft", "other amd64 vmft");
+    assertThat(Lineup.ratiosAmong(machines))
+        .containsExactly(new Lineup.Ratio("amd64 vmft", "other amd64 vmft"));
   }
 
   @Test

@@ -367,6 +367,25 @@ class LinuxImageTest {
   }
 
   @Test
+  void benchBuildsOnlyTheGuestsOfItsArchitectures() throws Exception {
+    machine.withAllTools("17.0.1").tool("make", MAKE).tool("x86_64-linux-gnu-gcc", "");
+    for (String name : List.of("linux-bench-redis", "linux-bench-redis-amd64")) {
+      Files.createDirectories(guest(name));
+      Files.writeString(guest(name).resolve("guest.properties"), "inputs=older");
+    }
+    String riscv64 = "using the existing linux-bench-redis\n";
+    String amd64 = "using the existing linux-bench-redis-amd64\n";
+
+    assertThat(benchOffline("")).contains(riscv64).doesNotContain(amd64);
+    assertThat(benchOffline("--arch amd64")).contains(amd64).doesNotContain(riscv64);
+    assertThat(benchOffline("--arch=riscv64,amd64")).contains(riscv64, amd64);
+  }
+
+  private String benchOffline(String options) throws Exception {
+    return machine.vmftWith(offline(), ("bench SERVICES --only redis " + options).split(" ")).err();
+  }
+
+  @Test
   void benchBuildsNoGuestForWrongOptions() throws Exception {
     machine.withAllTools("17.0.1").tool("make", MAKE).tool("mke2fs", "");
     Map<String, String> refusing = new HashMap<>(environment());

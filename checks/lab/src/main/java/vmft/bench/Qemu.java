@@ -1,0 +1,35 @@
+package vmft.bench;
+
+import java.util.List;
+import vmft.machine.Architecture;
+
+/**
+ * QEMU for one architecture. It translates code, as vmft does, and never uses KVM.
+ *
+ * @param command selects the board that is most like vmft's
+ * @param bootArguments what Linux needs on that board, with a blank before each
+ */
+record Qemu(List<String> command, String bootArguments, String debianPackage) {
+  static final Qemu RISCV64 =
+      new Qemu(List.of("qemu-system-riscv64", "-M", "virt"), "", "qemu-system-misc");
+
+  /** On a busy host, Linux cannot measure its clock here, and hangs. Benchmarks use the host's. */
+  private static final Qemu AMD64 =
+      new Qemu(
+          List.of("qemu-system-x86_64", "-M", "microvm", "-cpu", "max"),
+          " tsc_early_khz=2000000",
+          "qemu-system-x86");
+
+  static Qemu of(Architecture architecture) {
+    return architecture == Architecture.AMD64 ? AMD64 : RISCV64;
+  }
+
+  boolean isInstalled() {
+    return Workbench.isInstalled(command.get(0));
+  }
+
+  /** The note for results that lack it. */
+  String absence() {
+    return "QEMU is not installed and therefore missing here: apt-get install " + debianPackage;
+  }
+}
