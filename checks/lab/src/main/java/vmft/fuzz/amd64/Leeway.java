@@ -2,6 +2,7 @@ package vmft.fuzz.amd64;
 
 import static vmft.fuzz.amd64.NativeProcessor.RETIRED;
 
+import com.github.icedland.iced.x86.Code;
 import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.MemorySize;
 import com.github.icedland.iced.x86.Mnemonic;
@@ -16,6 +17,7 @@ import vmft.amd64.Amd64State;
 import vmft.amd64.Bits;
 import vmft.amd64.Reg;
 import vmft.amd64.jit.memory.Fault;
+import vmft.amd64.jit.verifier.Iced;
 import vmft.fuzz.amd64.NativeProcessor.Result;
 
 /**
@@ -82,6 +84,17 @@ final class Leeway {
       // The processor has done only a part.
       case Mnemonic.FPREM, Mnemonic.FPREM1 ->
           !faults && (real.words()[Reg.FSW.ordinal()] & C2) != 0;
+      // The processor may have more components, which an address in rax or rdx can select. It
+      // need not check the addresses of those that are not selected.
+      case Mnemonic.XSAVE, Mnemonic.XSAVE64, Mnemonic.XRSTOR, Mnemonic.XRSTOR64 -> {
+        int selected = (int) before.get(Reg.RAX);
+        yield (selected & ~Bits.ALL_COMPONENTS | (int) before.get(Reg.RDX)) != 0
+            || faults && selected != Bits.ALL_COMPONENTS;
+      }
+      // After 66, Skylake forgets fs or gs here if another segment's prefix follows.
+      case Mnemonic.MOVBE ->
+          instruction.getCode() == Code.MOVBE_M64_R64
+              && instruction.getSegmentPrefix() >= Register.FS;
       // Either operand may fault first.
       case Mnemonic.CMPSB, Mnemonic.CMPSW, Mnemonic.CMPSD, Mnemonic.CMPSQ ->
           instruction.isStringInstruction()
