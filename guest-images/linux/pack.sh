@@ -78,6 +78,8 @@ TEXT
 kernel_arguments() {
   local arguments="earlycon=sbi no4lvl"
   [[ $IMAGE_ARCH != amd64 ]] || arguments="earlyprintk=ttyS0 mitigations=off randomize_kstack_offset=off ia32_emulation=false reboot=acpi"
+  # Memory in pieces of 64 KiB needs fewer page faults, and fewer mappings in the host.
+  [[ $IMAGE_ARCH != amd64 ]] || arguments+=" thp_anon=64K,2M:inherit"
   arguments="console=ttyS0 $arguments nokaslr rdinit=/init cryptomgr.notests=1$ROOT_TYPE"
   [[ $IMAGE_SERVICE == none ]] || arguments+=" vmft.service=$IMAGE_SERVICE"
   # The runtime has a random device, so it skips the test of the processor's jitter, a third of the kernel's boot. iomem: its

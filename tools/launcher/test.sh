@@ -146,7 +146,7 @@ prepare_tests() {
 
 # Tests start hundreds of vmft processes, most of them for seconds: too short to repay what C2 costs.
 prefer_short_runs() {
-  export VMFT_EXTRA_JAVA_OPTS="-XX:TieredStopAtLevel=1 ${VMFT_EXTRA_JAVA_OPTS-}"
+  export VMFT_EXTRA_JAVA_OPTS="-XX:TieredStopAtLevel=1 -ea:vmft.amd64.jit.verifier... ${VMFT_EXTRA_JAVA_OPTS-}"
 }
 
 # export_test_command MODULES: processes of a test get the classes that Maven compiles now. They start much faster with the

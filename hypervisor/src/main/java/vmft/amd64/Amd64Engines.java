@@ -9,9 +9,10 @@ import vmft.machine.Board;
  * <p>Entering the handler of an exception or interrupt counts as one instruction. So does each part
  * of a {@code rep} instruction; a part ends where a pointer leaves its page.
  *
- * <p>An engine stops only in these places: after a call, a return or an indirect jump; after any
- * other instruction if the next one is not further on in the same page; at the start of a handler;
- * and after an instruction that asks for attention, halts or pauses.
+ * <p>An engine stops only in these places: after a call, a return, an indirect jump, {@code
+ * syscall} or {@code sysret}; after any other instruction if the next one is not further on in the
+ * same page; at the start of a handler; and after an instruction that asks for attention, halts or
+ * pauses.
  */
 public interface Amd64Engines extends Board.Factory {
   /**

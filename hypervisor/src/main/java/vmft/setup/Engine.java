@@ -29,18 +29,18 @@ public enum Engine {
 
   /** Creates the board of any architecture, with this engine. */
   public Board.Factory factory() {
-    return factory(riscv());
+    return factory(riscv(), Amd64Engine.Tuning.USUAL);
   }
 
-  private Board.Factory factory(RiscvEngine.Factory riscv) {
+  private Board.Factory factory(RiscvEngine.Factory riscv, Amd64Engine.Tuning tuning) {
     return parts ->
         switch (parts.config().architecture()) {
           case RISCV64 -> riscv.create(parts);
-          case AMD64 -> amd64().create(parts);
+          case AMD64 -> amd64(tuning).create(parts);
         };
   }
 
-  private Amd64Engines amd64() {
+  private Amd64Engines amd64(Amd64Engine.Tuning tuning) {
     if (this == UNICORN) {
       throw new EngineUnavailableException(
           "engine unicorn: runs only riscv64 machines; use --engine jit");
@@ -50,7 +50,7 @@ public enum Engine {
             why -> {
               throw new EngineUnavailableException("this host " + why);
             });
-    return this == JIT ? Amd64Engine.Tuning.USUAL : Amd64Engine.Tuning.USUAL.interpreting();
+    return this == JIT ? tuning : tuning.interpreting();
   }
 
   /** Why this host cannot run machines of an architecture. The text follows the host's name. */
@@ -70,7 +70,9 @@ public enum Engine {
 
   /** As {@link #factory}, for engines that do not use the host's MMU. */
   public Board.Factory factoryWithoutWindows() {
-    return this == JIT ? factory(JitEngine::withoutWindows) : factory();
+    return this == JIT
+        ? factory(JitEngine::withoutWindows, Amd64Engine.Tuning.USUAL.withoutWindows())
+        : factory();
   }
 
   /**

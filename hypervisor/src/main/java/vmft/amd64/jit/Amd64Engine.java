@@ -19,10 +19,16 @@ import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.Contexts;
 import vmft.amd64.jit.memory.Cpu;
 import vmft.amd64.jit.memory.Mmu;
+import vmft.amd64.jit.verifier.Verifier;
 import vmft.engine.AddressRange;
 import vmft.engine.DebugStops;
+import vmft.engine.GuestClock;
 import vmft.engine.StopReason;
 import vmft.engine.jit.TranslatingEngine;
+import vmft.engine.jit.memory.HostMmu;
+import vmft.engine.jit.memory.Payoff;
+import vmft.engine.jit.memory.WindowPool;
+import vmft.engine.jit.memory.WindowRules;
 import vmft.engine.jit.platform.NativeCall;
 import vmft.engine.jit.platform.NativeMemory;
 
@@ -34,47 +40,84 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
   /** A page has room for so many instructions. */
   private static final int LONGEST_BLOCK = Mmu.PAGE;
 
+  /** How soon a program gets windows, and then a loop code of its own. */
+  public enum Haste {
+    NEVER(1, 1),
+    USUAL(1024, 32),
+    /** For tests. Windows also stay, whatever they cost. */
+    AT_ONCE(0, 2);
+
+    /** See {@link Payoff}. */
+    private final int trial;
+
+    /** Stops at the head of a loop. */
+    private final int hot;
+
+    Haste(int trial, int hot) {
+      this.trial = trial;
+      this.hot = hot;
+    }
+  }
+
   /**
    * The engine's settings, none of which a guest can notice.
    *
    * @param codeBytes size of the code cache; at least 2 MiB
    * @param slice instructions between looks at {@link #requestStop}; a power of two up to 65,536
    * @param interprets whether the interpreter executes all instructions
+   * @param windows how soon code uses them, if the host allows
+   * @param verifies whether the {@link Verifier} checks all code. It does wherever Java checks
+   *     assertions, as in tests
    */
   public record Tuning(
-      int codeBytes, int slice, boolean interprets, HostModel host, CodeListener listener)
+      int codeBytes, int slice, boolean interprets, Haste windows, HostModel host, boolean verifies)
       implements Amd64Engines {
     public static final Tuning USUAL =
-        new Tuning(256 << 20, SLICE, false, HostModel.REAL, CodeListener.NONE);
+        new Tuning(
+            256 << 20,
+            SLICE,
+            false,
+            Haste.USUAL,
+            HostModel.REAL,
+            Verifier.class.desiredAssertionStatus());
 
     public Tuning withCode(int bytes) {
-      return new Tuning(bytes, slice, interprets, host, listener);
+      return new Tuning(bytes, slice, interprets, windows, host, verifies);
     }
 
     public Tuning withSlice(int instructions) {
-      return new Tuning(codeBytes, instructions, interprets, host, listener);
+      return new Tuning(codeBytes, instructions, interprets, windows, host, verifies);
     }
 
     public Tuning interpreting() {
-      return new Tuning(codeBytes, slice, true, host, listener);
+      return new Tuning(codeBytes, slice, true, Haste.NEVER, host, verifies);
+    }
+
+    public Tuning withoutWindows() {
+      return new Tuning(codeBytes, slice, interprets, Haste.NEVER, host, verifies);
+    }
+
+    public Tuning eager() {
+      return new Tuning(codeBytes, slice, interprets, Haste.AT_ONCE, host, verifies);
     }
 
     public Tuning on(HostModel model) {
-      return new Tuning(codeBytes, slice, interprets, model, listener);
+      return new Tuning(codeBytes, slice, interprets, windows, model, verifies);
     }
 
-    public Tuning seenBy(CodeListener verifier) {
-      return new Tuning(codeBytes, slice, interprets, host, verifier);
+    public Tuning verifying(boolean all) {
+      return new Tuning(codeBytes, slice, interprets, windows, host, all);
     }
 
     /** Does not ask whether this host can run it; see {@link SelfTest}. */
     @Override
     public Amd64Engine create(long ramBytes, int harts, Amd64Bus bus) {
       NativeCall.bind();
+      HostMmu mmu = windows == Haste.NEVER ? null : WindowRules.mmu();
       return build(
           new AddressRange(0, ramBytes),
           bus,
-          releases -> new Amd64Engine(ramBytes, harts, bus, this, releases));
+          releases -> new Amd64Engine(ramBytes, harts, bus, this, mmu, releases));
     }
   }
 
@@ -82,7 +125,15 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
   private final Contexts contexts;
   private final CodeCache cache;
   private final Executor executor;
+  private final WindowPool pool;
+  private final NativeMemory code;
+  private final boolean isEager;
   private Hart hart;
+
+  /** Whether the faults of generated code reach their exits. */
+  private boolean hasHandler;
+
+  private boolean replaying;
 
   /** Whether a debugger has stopped the last run, which has not ended yet. */
   private boolean observed;
@@ -90,28 +141,59 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
   private String death;
 
   private Amd64Engine(
-      long ramBytes, int number, Amd64Bus bus, Tuning tuning, Deque<Runnable> releases) {
-    super(0, ramBytes, false, tuning.slice, releases);
+      long ramBytes,
+      int number,
+      Amd64Bus bus,
+      Tuning tuning,
+      HostMmu hostMmu,
+      Deque<Runnable> releases) {
+    super(0, ramBytes, hostMmu != null, tuning.slice, releases);
     long ramEnd = bus.windows().stream().mapToLong(AddressRange::base).reduce(ramBytes, Math::min);
-    NativeMemory code = codeMemory(tuning.codeBytes);
+    isEager = tuning.windows == Haste.AT_ONCE;
+    code = codeMemory(tuning.codeBytes);
     releases.push(code::free);
-    contexts = new Contexts(ram, ramEnd, this::prepare);
+    pool = new WindowPool(ram, hostMmu, tuning.windows.trial);
+    releases.push(pool::free);
+    contexts = new Contexts(ram, ramEnd, pool, this::prepare);
     releases.push(contexts::free);
     Mmu mmu = new Mmu(ram, contexts, bus, observer);
     OpDecoder decoder = new OpDecoder(ram);
-    cache =
-        new CodeCache(code, contexts, decoder, observer, tuning.host, tuning.listener, number > 1);
-    releases.push(cache::close);
-    executor = new Executor(contexts, mmu, decoder, cache, observer, tuning.interprets, number > 1);
-    for (int i = 0; i < number; i++) {
+    List<Cpu> cpus = new ArrayList<>();
+    while (cpus.size() < number) {
       Cpu cpu = new Cpu();
       releases.push(cpu::free);
+      cpus.add(cpu);
+    }
+    cache =
+        new CodeCache(
+            code,
+            contexts,
+            decoder,
+            observer,
+            tuning.host,
+            tuning.verifies ? new Verifier() : CodeListener.NONE,
+            cpus);
+    contexts.codePages.setOwner(cache);
+    releases.push(cache::close);
+    executor =
+        new Executor(
+            contexts,
+            mmu,
+            decoder,
+            cache,
+            observer,
+            tuning.interprets,
+            number > 1,
+            tuning.windows.hot);
+    for (int i = 0; i < number; i++) {
+      Cpu cpu = cpus.get(i);
       cpu.load(Amd64State.initial(0).words());
       Wiring wiring = new Wiring(i, number, bus, this::readClock);
       harts.add(new Hart(cpu, new Interpreter(cpu, mmu, cache, wiring), wiring.apic()));
     }
     hart = harts.get(0);
     dropCode();
+    releases.push(cache::showRest);
   }
 
   private void prepare(Context context) {
@@ -119,7 +201,7 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
   }
 
   private void dropCode() {
-    cache.clear(harts.stream().map(Hart::cpu).toList());
+    cache.clear();
     observer.onCodeDropped();
   }
 
@@ -152,6 +234,9 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
         return reason;
       }
     }
+    if (pool.haveLostTheirHandler()) {
+      contexts.windows.pause();
+    }
     executor.begin(hart);
     StopReason reason = null;
     while (reason == null) {
@@ -159,10 +244,9 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
         dropCode();
       }
       if (executor.count >= sliceEnd) {
-        nextSlice();
-        if (Thread.currentThread().isInterrupted()) {
-          requestStop();
-        }
+        endSlice();
+      } else if (isEager) {
+        considerWindows();
       }
       reason =
           decide(
@@ -170,6 +254,48 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
     }
     observed = reason == StopReason.DEBUGGER;
     return reason;
+  }
+
+  private void endSlice() {
+    nextSlice();
+    if (Thread.currentThread().isInterrupted()) {
+      requestStop();
+    }
+    considerWindows();
+  }
+
+  private void considerWindows() {
+    if (ram.isFile() && !observer.watches()) {
+      contexts.windows.sliceEnded(contexts.current(), this::handlesFaults);
+    }
+  }
+
+  /** Installs the handler of SIGSEGV, so it waits for the first window. */
+  private boolean handlesFaults() {
+    if (!hasHandler) {
+      Runnable release = HostMmu.handleFaultsOf(code);
+      hasHandler = release != null;
+      if (hasHandler) {
+        releases.push(release);
+      }
+    }
+    return hasHandler;
+  }
+
+  @Override
+  public void answerLive(GuestClock clock) {
+    // If windows have crashed the machine that wrote the log, the guest is about to repeat that.
+    if (replaying && pool.areInUse()) {
+      contexts.windows.pause();
+    }
+    replaying = false;
+    super.answerLive(clock);
+  }
+
+  @Override
+  public void answerFromLog() {
+    replaying = true;
+    super.answerFromLog();
   }
 
   /** Returns null if the run continues. */

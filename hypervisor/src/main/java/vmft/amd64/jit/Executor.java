@@ -1,6 +1,7 @@
 package vmft.amd64.jit;
 
 import com.github.icedland.iced.x86.Mnemonic;
+import vmft.amd64.Bits;
 import vmft.amd64.LocalApic;
 import vmft.amd64.PageEntry;
 import vmft.amd64.Reg;
@@ -19,6 +20,7 @@ import vmft.amd64.jit.memory.Cpu;
 import vmft.amd64.jit.memory.Fault;
 import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.Observer;
+import vmft.engine.jit.memory.Payoff;
 
 /**
  * Runs generated code and handles its exits: fills the TLB, has blocks translated and linked, and
@@ -61,6 +63,9 @@ final class Executor {
   /** Whether {@code pause} lets another hart run. */
   private final boolean pauses;
 
+  /** Stops at the head of a loop before it gets code of its own. */
+  private final int hot;
+
   private Cpu cpu;
   private Interpreter interpreter;
   private LocalApic apic;
@@ -71,6 +76,7 @@ final class Executor {
   // Where generated code continues, if the code has not changed meanwhile
   private int continuation = NONE;
   private int uncounted;
+  private int lookedUp;
   private int codeVersion;
 
   Executor(
@@ -80,7 +86,9 @@ final class Executor {
       CodeCache cache,
       Observer observer,
       boolean interprets,
-      boolean pauses) {
+      boolean pauses,
+      int hot) {
+    this.hot = hot;
     this.interprets = interprets;
     this.pauses = pauses;
     this.contexts = contexts;
@@ -106,6 +114,7 @@ final class Executor {
    * @param end the count from which on generated code returns at each place to stop
    */
   Outcome advance(long end) {
+    contexts.windows.settle(contexts.current());
     int position = codeVersion == contexts.codeVersion() ? continuation : NONE;
     continuation = NONE;
     if (cpu.get(Reg.SHADOW) == 0 && interpreter.isInterrupted()) {
@@ -117,6 +126,8 @@ final class Executor {
       }
       cpu.setField(Cpu.LEFT, end - count + (position == NONE ? 0 : uncounted));
       cpu.setField(Cpu.PENDING, apic.pending() == LocalApic.NONE ? 0 : 1);
+      cpu.setField(Cpu.OTHER_CONTEXT, cpu.has(Reg.EFER, Bits.EFER_SCE) ? contexts.otherBase() : 0);
+      cpu.setField(Cpu.EXIT_ADDRESS, position == NONE ? cpu.get(Reg.RIP) : expectedInRsi());
       cpu.trimCalls();
       cache.run(cpu, position == NONE ? cache.stubs.lookup : position);
       int exit = (int) cpu.field(Cpu.EXIT);
@@ -125,6 +136,15 @@ final class Executor {
     } catch (Fault fault) {
       return entered(interpreter.raise(fault));
     }
+  }
+
+  /** See {@link Exits#lookedUp}. An entry from the jump cache expects its address. */
+  private long expectedInRsi() {
+    if (lookedUp == 0) {
+      return cpu.get(Reg.RIP);
+    }
+    long address = cpu.word(lookedUp & 15);
+    return contexts.current().delta(address) + ((lookedUp & Exits.POINTER) != 0 ? address : 0);
   }
 
   /** The hart has entered a handler, or has failed to. */
@@ -137,6 +157,7 @@ final class Executor {
   private Outcome continueAt(int position, int uncountedThere) {
     continuation = position;
     uncounted = uncountedThere;
+    lookedUp = 0;
     codeVersion = contexts.codeVersion();
     return Outcome.GOES_ON;
   }
@@ -154,19 +175,27 @@ final class Executor {
     cpu.set(Reg.RIP, pc);
     return switch (kind) {
       case STOP -> Outcome.MAY_STOP;
+      case STOP_AT -> stopAtLoop(page);
+      case WINDOW -> missInWindow(exit, page);
       case LOOKUP -> lookUp(pc);
       case READ_MISS -> miss(exit, page, Access.READ);
       case WRITE_MISS -> miss(exit, page, Access.WRITE);
+      case CLOCK -> readClock(exit);
       case INTERPRET -> interpret(exit, page);
       case LINK -> link(exit, page, Entry.SAVED_FLAGS);
       case LINK_UNSAVED -> link(exit, page, Entry.UNSAVED_FLAGS);
-      case LINK_BACK -> isDue ? Outcome.MAY_STOP : link(exit, page, Entry.SAVED_FLAGS);
+      case LINK_BACK -> isDue ? stopAtLoop(page) : link(exit, page, Entry.SAVED_FLAGS);
       case LINK_FAR -> isDue ? Outcome.MAY_STOP : linkFar(exit, codeAt(pc));
       case CROSSING -> cross(exit, page);
     };
   }
 
   // Blocks
+
+  private Outcome stopAtLoop(CodePage page) {
+    cache.sample(page, offset(), hot);
+    return Outcome.MAY_STOP;
+  }
 
   /** Where there is no RAM, the guest would read ones, which are no instruction. */
   private CodePage codeAt(long address) {
@@ -258,6 +287,29 @@ final class Executor {
     };
   }
 
+  /** Every fourth exit of a server reads the clock, so this needs no decoder. */
+  private Outcome readClock(int exit) {
+    int length = exits.detail(exit);
+    interpreter.readTime(length == Exit.RDTSC_BYTES ? Mnemonic.RDTSC : Mnemonic.RDTSCP);
+    cpu.set(Reg.RIP, cpu.get(Reg.RIP) + length);
+    count++;
+    continueAt(exits.next(exit), exits.uncountedAtNext(exit));
+    return Outcome.INTERPRETED;
+  }
+
+  /** The interpreter fills the window with what the instruction needs. */
+  private Outcome missInWindow(int exit, CodePage page) {
+    contexts.current().charge(Payoff.SIGNAL);
+    mmu.beginFilling();
+    try {
+      return interpret(exit, page);
+    } finally {
+      if (!mmu.endFilling()) {
+        cache.onUselessFault(page, exits.offset(exit));
+      }
+    }
+  }
+
   /** Executes the instruction of an exit, and returns into its block if possible. */
   private Outcome interpret(int exit, CodePage page) {
     long pc = cpu.get(Reg.RIP);
@@ -266,6 +318,7 @@ final class Executor {
       return step();
     }
     continueAt(NONE, exits.uncountedAtNext(exit));
+    lookedUp = exits.lookedUp(exit);
     Outcome outcome = execute(op);
     continuation =
         cpu.get(Reg.RIP) == pc + op.length && outcome == Outcome.INTERPRETED

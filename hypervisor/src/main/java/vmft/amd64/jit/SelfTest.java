@@ -95,7 +95,8 @@ public final class SelfTest {
   }
 
   static Optional<String> difference(HostModel host) {
-    Amd64Engine.Tuning tuning = Amd64Engine.Tuning.USUAL.withCode(2 << 20).on(host).interpreting();
+    Amd64Engine.Tuning tuning =
+        Amd64Engine.Tuning.USUAL.withCode(2 << 20).on(host).interpreting().verifying(false);
     try (Amd64Engine engine = tuning.create(RAM_BYTES, 1, new NoDevices())) {
       int open = PageEntry.PRESENT | PageEntry.WRITABLE;
       engine.memory().putLong(0, Mmu.PAGE | open);

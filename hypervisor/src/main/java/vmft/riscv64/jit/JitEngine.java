@@ -10,6 +10,7 @@ import vmft.engine.GuestClock;
 import vmft.engine.StopReason;
 import vmft.engine.jit.TranslatingEngine;
 import vmft.engine.jit.memory.HostMmu;
+import vmft.engine.jit.memory.WindowPool;
 import vmft.engine.jit.memory.WindowRules;
 import vmft.engine.jit.platform.NativeCall;
 import vmft.engine.jit.platform.NativeMemory;
@@ -73,7 +74,7 @@ public final class JitEngine extends TranslatingEngine<HartState> implements Ris
   private final CodeCache cache;
   private final CodeGenerator generator; // null to interpret everything
   private final List<Core> cores = new ArrayList<>();
-  private final Windows.Shared windows;
+  private final WindowPool windows;
 
   // The selected one
   private Hart hart;
@@ -97,7 +98,7 @@ public final class JitEngine extends TranslatingEngine<HartState> implements Ris
     this.bus = bus;
     boolean generating = tuning.generating;
     int trial = slice == SLICE ? SLICES_BEFORE_WINDOW : SHORT_SLICES_BEFORE_WINDOW;
-    windows = new Windows.Shared(ram, tuning.mmu, trial);
+    windows = new WindowPool(ram, tuning.mmu, trial);
     releases.push(windows::free);
     code = generating ? codeMemory(tuning.codeBytes) : NativeMemory.data(tuning.codeBytes);
     releases.push(code::free);
@@ -293,7 +294,7 @@ public final class JitEngine extends TranslatingEngine<HartState> implements Ris
       trapStopFrom = hart.count() + 1;
     }
     observed = false;
-    if (windows.areInUse() && WindowRules.sharesProcess() && !HostMmu.handlesFaults()) {
+    if (windows.haveLostTheirHandler()) {
       pauseWindows();
     }
     StopReason reason = null;

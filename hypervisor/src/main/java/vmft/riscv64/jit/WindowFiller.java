@@ -1,5 +1,6 @@
 package vmft.riscv64.jit;
 
+import java.util.List;
 import vmft.engine.jit.memory.Payoff;
 import vmft.engine.jit.memory.Ram;
 import vmft.engine.jit.memory.Window;
@@ -92,10 +93,11 @@ final class WindowFiller {
       ram.allocate(start + distance, end - start);
     }
     spaces.payoff().charge(Payoff.MAPPING);
-    spaces.windows.shared.makeRoomFor(window);
+    spaces.windows.shared.makeRoomFor(List.of(window));
     boolean mapped = window.map(start, end, start + distance, writable);
     if (!mapped) {
-      spaces.windows.shared.makeRoomFor(window); // if Linux has refused, the JVM needs that room
+      spaces.windows.shared.makeRoomFor(
+          List.of(window)); // if Linux has refused, the JVM needs that room
       spaces.payoff().giveUp();
     }
     return mapped;

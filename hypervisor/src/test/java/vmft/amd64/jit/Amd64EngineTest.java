@@ -27,7 +27,7 @@ import vmft.engine.StopReason;
 /** What a guest sees, from generated code, from the interpreter and on the contrary host. */
 @EnabledOnOs(architectures = "amd64")
 @ParameterizedClass
-@ValueSource(strings = {"generated", "interpreted", "contrary"})
+@ValueSource(strings = {"generated", "interpreted", "contrary", "windows"})
 class Amd64EngineTest {
   private final Guest guest;
 
@@ -38,6 +38,7 @@ class Amd64EngineTest {
             switch (way) {
               case "generated" -> usual;
               case "interpreted" -> usual.interpreting();
+              case "windows" -> usual.eager().withSlice(8);
               default -> usual.on(HostModel.CONTRARY).withSlice(8);
             });
   }
@@ -100,6 +101,50 @@ class Amd64EngineTest {
     assertThat(guest.engine.run(2_000_000)).isEqualTo(StopReason.LIMIT);
   }
 
+  @Test
+  void systemCallsChangeRingFlagsAndSelectorsAndArePlacesToStop() {
+    int program = CODE + PAGE;
+    guest.openToPrograms();
+    guest.assemble(
+        CODE,
+        a -> {
+          a.pushfq();
+          a.pop(r8);
+          a.mov(r9d, cs);
+          a.add(r10, r11);
+          a.sysretq();
+        });
+    guest.write(
+        program, "f9 0f05 4883d300 8cd2 ebf5"); // stc; syscall; adc rbx,0; mov edx,ss; jmp back
+    guest.set(Reg.EFER, guest.get(Reg.EFER) | Bits.EFER_SCE).set(Reg.STAR, 0x0020_0008L << 32);
+    guest.set(Reg.LSTAR, CODE).set(Reg.FMASK, Bits.CF | Bits.IF);
+    guest.set(Reg.CS, 0x33).set(Reg.RIP, program).set(Reg.RFLAGS, Bits.ALWAYS_SET | Bits.IF);
+    guest.engine.run(1000);
+    assertThat(List.of(guest.get(Reg.RBX), guest.get(Reg.RDX), guest.get(Reg.CS)))
+        .containsExactly(100L, 0x2bL, 0x33L);
+    guest.engine.run(1001);
+    assertThat(
+            List.of(
+                guest.engine.count(), guest.get(Reg.RIP), guest.get(Reg.RCX), guest.get(Reg.SS)))
+        .containsExactly(1002L, (long) CODE, program + 3L, 0x10L);
+    assertThat(guest.get(Reg.R11) & (Bits.CF | Bits.IF)).isEqualTo(Bits.CF | Bits.IF);
+    guest.engine.run(1003);
+    assertThat(guest.engine.count()).isEqualTo(1007);
+    assertThat(List.of(guest.get(Reg.R8) & (Bits.CF | Bits.IF), guest.get(Reg.R9)))
+        .containsExactly(0L, 8L);
+  }
+
+  @Test
+  void newBaseOfASegmentTakesEffectAtOnceUnlessItIsNotCanonical() {
+    guest.set(Reg.CR4, guest.get(Reg.CR4) | Bits.CR4_FSGSBASE).set(Reg.RBX, DATA);
+    // wrfsbase rbx; inc qword fs:[8]; rdfsbase rdx; add rbx,16; loop back; hlt
+    guest.write(CODE, "f3480faed3 6448ff042508000000 f3480faec2 4883c310 e2e7 f4");
+    assertThat(guest.set(Reg.RCX, 20).run()).isEqualTo(NO_EXCEPTION);
+    assertThat(guest.memory.getLong(DATA + 19 * 16 + 8)).isEqualTo(1);
+    assertThat(List.of(guest.get(Reg.RDX), guest.get(Reg.FS_BASE))).containsOnly(DATA + 19L * 16);
+    assertThat(guest.set(Reg.RIP, CODE).set(Reg.RBX, 1L << 47).run()).isEqualTo(Fault.PROTECTION);
+  }
+
   // Code that changes
 
   @Test
@@ -107,6 +152,13 @@ class Amd64EngineTest {
     guest.write(CODE, "c605 01000000 07  b8 01000000 f4"); // mov byte [rip+1],7; mov eax,1
     guest.run();
     assertThat(guest.get(Reg.RAX)).isEqualTo(7);
+  }
+
+  @Test
+  void returnFindsCodeThatTheCalleeHasChanged() {
+    // call f; add rbx,0; loop back; hlt. f: mov [the constant],cl; ret
+    guest.write(CODE, "e8 07000000 4883c300 e2f5 f4  880d f6ffffff c3").set(Reg.RCX, 10).run();
+    assertThat(guest.get(Reg.RBX)).isEqualTo(55);
   }
 
   @Test

@@ -72,6 +72,13 @@ final class Guest implements AutoCloseable {
     return LAST_TABLE + address / PAGE * Long.BYTES;
   }
 
+  /** Lets ring 3 use all pages. */
+  void openToPrograms() {
+    for (int at = TABLES; at < LAST_TABLE + PAGE; at += Long.BYTES) {
+      memory.putLong(at, memory.getLong(at) | PageEntry.USER);
+    }
+  }
+
   /** Writes a program, which ends with {@code hlt}. */
   Guest assemble(int address, Consumer<CodeAssembler> program) {
     CodeAssembler assembler = new CodeAssembler(64);

@@ -11,6 +11,7 @@ import vmft.engine.AddressRange;
 import vmft.engine.AnswerQueue;
 import vmft.engine.jit.Observer;
 import vmft.engine.jit.memory.Ram;
+import vmft.engine.jit.memory.WindowPool;
 import vmft.engine.jit.platform.NativeCall;
 import vmft.engine.jit.platform.NativeMemory;
 import vmft.engine.jit.platform.X86Assembler;
@@ -54,8 +55,7 @@ class ExecutorTest {
   private final Observer observer = new Observer();
   private final AddressSpaces.Contexts contexts = new AddressSpaces.Contexts();
   private final AddressSpaces spaces =
-      new AddressSpaces(
-          hart, ram, observer, contexts, new Windows(new Windows.Shared(ram, null, 1)));
+      new AddressSpaces(hart, ram, observer, contexts, new Windows(new WindowPool(ram, null, 1)));
   private final AnswerQueue answers = new AnswerQueue(1, () -> 0, () -> 0, () -> {});
   private final Csrs csrs = new Csrs(0, hart, spaces, answers, NO_DEVICES);
   private final Traps traps = new Traps(hart, csrs, spaces);

@@ -75,6 +75,11 @@ final class DoctorCommand extends Subcommand {
           WindowRules.obstacle()
               .filter(it -> Engine.DEFAULT == Engine.JIT)
               .map(it -> "; " + WindowRules.warning(it))
+              .or(
+                  () ->
+                      WindowRules.lowLimit()
+                          .filter(it -> Engine.DEFAULT == Engine.JIT)
+                          .map(it -> "; " + it))
               .orElse("");
       return report(true, "engine", machine.engineIdentity() + slow);
     } catch (EngineUnavailableException e) {

@@ -368,7 +368,8 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   private List<String> warnings() {
     boolean generatesCode = Engine.of(machine.engine()).here() == Engine.JIT;
     Optional<String> ban = generatesCode ? WindowRules.ban() : Optional.empty();
-    return Stream.of(ban.map(WindowRules::warning), HostLimits.HERE.cgroupWarning())
+    return Stream.of(
+            ban.map(WindowRules::warning), WindowRules.shortage(), HostLimits.HERE.cgroupWarning())
         .flatMap(Optional::stream)
         .toList();
   }

@@ -9,6 +9,7 @@ import com.github.icedland.iced.x86.info.OpCodeInfo;
 import java.util.BitSet;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import vmft.amd64.jit.verifier.Iced;
 
 /** Lists of iced's codes. They do not depend on the engine's own list. */
 final class Model {

@@ -32,6 +32,7 @@ import java.util.stream.IntStream;
 import vmft.amd64.Amd64State;
 import vmft.amd64.Bits;
 import vmft.amd64.Reg;
+import vmft.amd64.jit.verifier.Iced;
 
 /** Draws encodings of instructions, and the moves before them that make their operands useful. */
 final class RandomCode {

@@ -18,6 +18,7 @@ import vmft.amd64.Reg;
 import vmft.amd64.jit.Amd64Engine;
 import vmft.amd64.jit.codegen.HostModel;
 import vmft.amd64.jit.memory.Fault;
+import vmft.amd64.jit.verifier.Iced;
 import vmft.fuzz.amd64.NativeProcessor.Result;
 import vmft.fuzz.amd64.Variants.Episode;
 
@@ -67,7 +68,10 @@ public final class UserFuzzer implements Amd64Fuzzer {
     Program program = new Program(seed);
     String difference = program.grow();
     executed += engine.count();
-    return difference.isEmpty() ? variants.compare(program.episodes(), seed) : difference;
+    difference = difference.isEmpty() ? variants.compare(program.episodes(), seed) : difference;
+    return difference.isEmpty()
+        ? variants.compare(List.of(new RandomLoop(seed).episode()), seed)
+        : difference;
   }
 
   @Override

@@ -13,15 +13,20 @@ import vmft.amd64.NoDevices;
 import vmft.amd64.jit.Amd64Engine;
 import vmft.amd64.jit.Amd64Engine.Tuning;
 import vmft.amd64.jit.codegen.HostModel;
+import vmft.amd64.jit.verifier.Iced;
 import vmft.engine.GuestClock;
 import vmft.engine.StopReason;
 
 /**
  * Runs a guest on the interpreter and on generated code with several settings. All must reach the
- * same count, registers and RAM, and all their code must pass the {@link Verifier}.
+ * same count, registers and RAM, and all their code must pass the verifier.
  */
 final class Variants implements AutoCloseable {
-  private static final Tuning USUAL = Tuning.USUAL.withCode(16 << 20);
+  private static final Tuning USUAL = Tuning.USUAL.withCode(16 << 20).withoutWindows();
+
+  /** Opens windows and translates loops at once. */
+  private static final Tuning EAGER = Tuning.USUAL.withCode(16 << 20).eager();
+
   static final Tuning REFERENCE = USUAL.interpreting();
 
   /** Instructions that a report lists. */
@@ -46,6 +51,12 @@ final class Variants implements AutoCloseable {
           INTERPRETER,
           new Variant("generated code", USUAL, false, false),
           new Variant("contrary host", USUAL.on(HostModel.CONTRARY), false, false),
+          new Variant("windows", EAGER, false, false),
+          new Variant(
+              "windows on the contrary host",
+              EAGER.on(HostModel.CONTRARY).withSlice(8),
+              true,
+              false),
           new Variant("short slices", USUAL.withSlice(4), false, false),
           new Variant("small code cache", USUAL.withCode(2 << 20), false, true),
           new Variant("random stops", USUAL, true, false));
@@ -54,7 +65,7 @@ final class Variants implements AutoCloseable {
   private long executed;
 
   static Amd64Engine create(Tuning tuning) {
-    Amd64Engine engine = tuning.seenBy(new Verifier()).create(Image.BYTES, 1, new NoDevices());
+    Amd64Engine engine = tuning.verifying(true).create(Image.BYTES, 1, new NoDevices());
     engine.answerLive(new GuestClock(0, System.nanoTime() + Long.MAX_VALUE / 2)); // never starts
     return engine;
   }

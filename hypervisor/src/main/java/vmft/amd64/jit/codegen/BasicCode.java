@@ -1,7 +1,7 @@
 package vmft.amd64.jit.codegen;
 
 import static vmft.engine.jit.platform.X86Assembler.ABOVE_EQUAL;
-import static vmft.engine.jit.platform.X86Assembler.AND_I;
+import static vmft.engine.jit.platform.X86Assembler.ADD_I;
 import static vmft.engine.jit.platform.X86Assembler.BELOW_EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.CMP;
 import static vmft.engine.jit.platform.X86Assembler.CMP_I;
@@ -10,35 +10,45 @@ import static vmft.engine.jit.platform.X86Assembler.IDIV_RAX;
 import static vmft.engine.jit.platform.X86Assembler.LEA;
 import static vmft.engine.jit.platform.X86Assembler.MOV;
 import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
-import static vmft.engine.jit.platform.X86Assembler.OR_I;
 import static vmft.engine.jit.platform.X86Assembler.RAX;
 import static vmft.engine.jit.platform.X86Assembler.RBP;
 import static vmft.engine.jit.platform.X86Assembler.RDX;
 import static vmft.engine.jit.platform.X86Assembler.RSI;
+import static vmft.engine.jit.platform.X86Assembler.RSP;
 import static vmft.engine.jit.platform.X86Assembler.SAR;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
+import static vmft.engine.jit.platform.X86Assembler.SUB_I;
 
 import com.github.icedland.iced.x86.Code;
+import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.Mnemonic;
-import vmft.amd64.Bits;
+import com.github.icedland.iced.x86.Register;
 import vmft.amd64.jit.isa.Op;
 import vmft.amd64.jit.memory.Context;
-import vmft.amd64.jit.memory.Cpu;
-import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.platform.X86Assembler;
 
 /** The frequent instructions that the host cannot execute as they are, other than jumps. */
 final class BasicCode {
   private final BlockWriter block;
   private final MemoryCode memory;
+  private final SystemCode system;
   private final Emitter e;
   private final X86Assembler x;
 
   BasicCode(BlockWriter block, MemoryCode memory) {
     this.block = block;
     this.memory = memory;
+    system = new SystemCode(block);
     this.e = block.e;
     this.x = block.x;
+  }
+
+  /** Whether its code needs no exit but that of a window, and keeps {@link MemoryCode#lookedUp}. */
+  static boolean isSimple(Op op) {
+    return switch (op.instruction.getCode()) {
+      case Code.LEA_R32_M, Code.LEA_R64_M, Code.PUSH_R64, Code.POP_R64 -> true;
+      default -> false;
+    };
   }
 
   /**
@@ -49,52 +59,24 @@ final class BasicCode {
     switch (op.instruction.getCode()) {
       case Code.LEA_R32_M, Code.LEA_R64_M -> loadAddress(op);
       case Code.PUSH_R64, Code.PUSH_RM64 -> push(op);
-      case Code.PUSHQ_IMM8, Code.PUSHQ_IMM32 ->
-          push(() -> x.storeWord(RSI, 0, (int) op.instruction.getImmediate(0)));
-      case Code.PUSHFQ ->
-          push(
-              () -> {
-                Stubs.composeFlags(x, RAX);
-                x.memory(STORE, RAX, RSI, 0);
-              });
-      case Code.POP_R64 -> pop(Emitter.STACK, Emitter.number(op.instruction.getOp0Register()));
-      case Code.LEAVEQ -> pop(Emitter.home(RBP), RBP);
+      case Code.PUSHQ_IMM8, Code.PUSHQ_IMM32 -> {
+        block.mayAccess();
+        pushRax(() -> e.constant(RAX, op.instruction.getImmediate(0)));
+      }
+      case Code.PUSHFQ -> {
+        block.mayExit();
+        pushRax(() -> Stubs.composeFlags(x, RAX));
+      }
+      case Code.POP_R64 -> pop(Emitter.number(op.instruction.getOp0Register()));
+      case Code.LEAVEQ -> leave();
       case Code.DIV_RM32, Code.DIV_RM64, Code.IDIV_RM32, Code.IDIV_RM64 -> divide(op);
-      case Code.CLD -> changeFlags(AND_I, ~Bits.DF);
       case Code.PAUSE -> {
         return !pauses;
       }
       default -> {
         return op.instruction.isStringInstruction()
             ? repeat(block.stubs.strings.of(op))
-            : (block.page.mode & Context.USER) == 0 && writeForKernel(op);
-      }
-    }
-    return true;
-  }
-
-  private boolean writeForKernel(Op op) {
-    switch (op.mnemonic) {
-      case Mnemonic.CLI -> changeFlags(AND_I, ~Bits.IF);
-      case Mnemonic.STI -> {
-        if (block.offset + op.length >= Mmu.PAGE) {
-          return false; // a run may stop after it, where its shadow matters
-        }
-        block.mayExit();
-        x.memory(MOV, RAX, RBP, Context.CPU);
-        x.memoryImmediate(CMP_I, RAX, Cpu.PENDING, 0);
-        block.exitIf(NOT_EQUAL, Exit.INTERPRET, 0);
-        changeFlags(OR_I, Bits.IF);
-      }
-      case Mnemonic.SWAPGS -> {
-        x.memory(MOV, RAX, RBP, Context.GS_BASE);
-        x.memory(MOV, RSI, RBP, Context.KERNEL_GS_BASE);
-        x.memory(STORE, RSI, RBP, Context.GS_BASE);
-        x.memory(STORE, RAX, RBP, Context.KERNEL_GS_BASE);
-      }
-      case Mnemonic.INVLPG -> {}
-      default -> {
-        return false;
+            : system.write(op);
       }
     }
     return true;
@@ -109,55 +91,79 @@ final class BasicCode {
     return stub != 0;
   }
 
-  private void changeFlags(int operation, int bits) {
-    block.flags.clobber();
-    x.memoryImmediate(operation, RBP, Context.OTHER_FLAGS, bits);
+  /** The guest's register if it has a home, else rax. */
+  private int destination(int guest) {
+    return guest == RSP || e.home(guest) == Emitter.NONE ? RAX : e.home(guest);
   }
 
   private void loadAddress(Op op) {
     int guest = Emitter.number(op.instruction.getOp0Register());
-    int host = Emitter.home(guest) == Emitter.NONE ? RSI : Emitter.home(guest);
-    memory.offset(op, host, op.sizeOf(0) == Long.BYTES);
-    e.storeGuest(guest, host);
+    memory.offset(op, destination(guest), op.sizeOf(0) == Long.BYTES);
+    e.storeGuest(guest, destination(guest));
+    memory.changed(1 << guest);
   }
 
   private void push(Op op) {
-    if (op.memory == Op.NONE) {
-      push(
-          () ->
-              x.memory(
-                  STORE, e.valueOf(Emitter.number(op.instruction.getOp0Register()), RAX), RSI, 0));
+    block.mayAccess();
+    if (op.memory != Op.NONE) {
+      memory.loadIntoRsi(op);
+      x.memory(STORE, RSI, RBP, Context.TEMPORARY);
+      pushRax(() -> x.memory(MOV, RAX, RBP, Context.TEMPORARY));
       return;
     }
-    block.mayExit();
-    memory.loadIntoRsi(op);
-    x.memory(STORE, RSI, RBP, Context.TEMPORARY);
-    memory.stack(Emitter.STACK, -Long.BYTES, true);
-    x.memory(MOV, RAX, RBP, Context.TEMPORARY);
-    x.memory(STORE, RAX, RSI, 0);
+    Address top = memory.word(RSP, -Long.BYTES, true);
+    block.access(STORE, true, e.valueOf(Emitter.number(op.instruction.getOp0Register()), RAX), top);
     e.add(Emitter.STACK, -Long.BYTES);
   }
 
   /**
-   * @param store writes the code that stores the value at rsi
+   * @param load writes the code that sets rax
    */
-  private void push(Runnable store) {
-    block.mayExit();
-    memory.stack(Emitter.STACK, -Long.BYTES, true);
-    store.run();
+  private void pushRax(Runnable load) {
+    Address top = memory.word(RSP, -Long.BYTES, true);
+    load.run();
+    block.access(STORE, true, RAX, top);
     e.add(Emitter.STACK, -Long.BYTES);
   }
 
+  private void pop(int guest) {
+    block.mayAccess();
+    block.access(MOV, true, destination(guest), memory.word(RSP, 0, false));
+    e.add(Emitter.STACK, Long.BYTES);
+    e.storeGuest(guest, destination(guest));
+    memory.changed(1 << guest);
+  }
+
+  private void leave() {
+    block.mayAccess();
+    block.access(MOV, true, RAX, memory.word(RBP, 0, false));
+    x.memory(LEA, RSI, e.home(RBP), Long.BYTES);
+    e.storeGuest(RBP, RAX);
+    e.storeGuest(RSP, RSI);
+  }
+
+  /** Whether it adds so little to rsp that a pointer into a window needs no new delta. */
+  static boolean stepsStack(Op op) {
+    Instruction i = op.instruction;
+    return switch (i.getCode()) {
+      case Code.ADD_RM64_IMM8, Code.ADD_RM64_IMM32, Code.SUB_RM64_IMM8, Code.SUB_RM64_IMM32 ->
+          op.memory == Op.NONE
+              && i.getOp0Register() == Register.RSP
+              && Math.abs(i.getImmediate(1)) <= Context.STACK_STEP;
+      default -> false;
+    };
+  }
+
   /**
-   * @param pointer the host's register with the address of the top
+   * @param setsFlags false if nothing can see them
    */
-  private void pop(int pointer, int guest) {
-    block.mayExit();
-    memory.stack(pointer, 0, false);
-    x.memory(LEA, Emitter.STACK, pointer, Long.BYTES);
-    int host = Emitter.home(guest) == Emitter.NONE ? RAX : Emitter.home(guest);
-    x.memory(MOV, host, RSI, 0);
-    e.storeGuest(guest, host);
+  void stepStack(Op op, boolean setsFlags) {
+    int value = (int) op.instruction.getImmediate(1);
+    if (setsFlags) {
+      e.loadGuest(RAX, RSP);
+      x.immediate(op.mnemonic == Mnemonic.ADD ? ADD_I : SUB_I, RAX, value);
+    }
+    e.add(Emitter.STACK, op.mnemonic == Mnemonic.ADD ? value : -value);
   }
 
   /** The host must not raise #DE, so the interpreter gets each division that might. */

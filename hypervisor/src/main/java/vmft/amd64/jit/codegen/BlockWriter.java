@@ -1,8 +1,12 @@
 package vmft.amd64.jit.codegen;
 
+import static vmft.engine.jit.platform.X86Assembler.MOV;
+
 import java.util.ArrayDeque;
+import java.util.BitSet;
 import java.util.Deque;
 import vmft.amd64.jit.memory.CodePage;
+import vmft.engine.jit.memory.FaultExits;
 import vmft.engine.jit.platform.X86Assembler;
 
 /** The state of the block that is being written, and its exits. */
@@ -11,12 +15,22 @@ final class BlockWriter {
   final X86Assembler x;
   final Stubs stubs;
   final Exits exits;
+  private final FaultExits faultExits;
 
   /** Writers of code that seldom runs, and so lies apart. One may add another. */
   private final Deque<Runnable> cold = new ArrayDeque<>();
 
   CodePage page;
   Flags flags;
+
+  /** See {@link Blocks#avoided}. */
+  BitSet avoided;
+
+  /** To which the block belongs, or null. */
+  Loop loop;
+
+  /** Whether the present instruction reaches memory through a window. */
+  boolean usesWindow;
 
   /** Of the present instruction in its page. */
   int offset;
@@ -27,11 +41,20 @@ final class BlockWriter {
   /** Where the present instruction starts over, with saved flags. */
   private int retry;
 
-  BlockWriter(Emitter e, Stubs stubs, Exits exits) {
+  BlockWriter(Emitter e, Stubs stubs, Exits exits, FaultExits faultExits) {
+    this.faultExits = faultExits;
     this.e = e;
     this.x = e.x;
     this.stubs = stubs;
     this.exits = exits;
+  }
+
+  /** The following blocks belong to this page. */
+  void begin(CodePage ofBlocks, BitSet avoidedThere, Loop around) {
+    page = ofBlocks;
+    avoided = avoidedThere;
+    loop = around;
+    e.useRegisters(loop, page.usesWindows() ? stubs.translateStack : 0);
   }
 
   void later(Runnable writer) {
@@ -54,6 +77,94 @@ final class BlockWriter {
   void mayExit() {
     flags.clobber();
     retry = x.position();
+    e.forgetRax();
+  }
+
+  /** Starts an instruction that accesses memory. Windows need no saved flags. */
+  void mayAccess() {
+    if (!usesWindow) {
+      mayExit();
+    }
+  }
+
+  /**
+   * Has to come right before each access to the guest's memory.
+   *
+   * @param lent the guest's registers that have lent their home to the instruction
+   */
+  void mayFault(int lent) {
+    if (usesWindow) {
+      later(new FaultExit(this, x.position(), exit(Exit.WINDOW, 0), lent, flags.copy()));
+    }
+  }
+
+  /** Loads or stores a register. */
+  void access(int operation, boolean wide, int register, Address at) {
+    mayFault(0);
+    x.indexed(operation, wide, register, at.base(), at.index(), at.displacement());
+  }
+
+  // The frequent kinds of cold code. They are no lambdas, which Java's quick compiler creates
+  // slowly.
+
+  private record FaultExit(BlockWriter block, int access, int exit, int lent, Flags flags)
+      implements Runnable {
+    @Override
+    public void run() {
+      block.x.bytes(0x48, 0xb8); // mov rax, which never runs. It keeps the two words from decoders
+      block.faultExits.add(block.x, access);
+      block.e.moveHomes(MOV, lent);
+      block.leave(exit, flags);
+    }
+  }
+
+  private record BranchExit(Emitter e, int site, int exit, int stub) implements Runnable {
+    @Override
+    public void run() {
+      e.x.bind(site);
+      e.exit(exit, stub);
+    }
+  }
+
+  private record LinkExit(BlockWriter block, int site, int target, boolean saved)
+      implements Runnable {
+    @Override
+    public void run() {
+      block.x.bind(site);
+      int outside = site;
+      if (block.loop != null) {
+        block.loop.leave(block.e);
+        outside = block.x.jump();
+      }
+      block.leaveToLink(block.page, outside, target, saved);
+    }
+  }
+
+  /** Lets a jump lead to an offset in the page, as soon as that has code. */
+  void linkLater(int site, int target, boolean saved) {
+    if (loop != null && loop.at(target) != null) {
+      loop.links.add(new Loop.Link(site, target, saved));
+    } else {
+      later(new LinkExit(this, site, target, saved));
+    }
+  }
+
+  /** Returns to Java, with these flags. */
+  void leave(int exit, Flags atExit) {
+    if (!atExit.areExact()) {
+      atExit.save();
+    }
+    if (loop != null) {
+      loop.leave(e);
+    }
+    e.exit(exit, atExit.areSaved() ? stubs.leave : stubs.leaveUnsaved);
+  }
+
+  /** Returns to Java, which lets the jump at a site lead to an offset in a page. */
+  void leaveToLink(CodePage in, int site, int target, boolean saved) {
+    e.exit(
+        exits.add(saved ? Exit.LINK : Exit.LINK_UNSAVED, in.number, target, 0, site, 0),
+        saved ? stubs.leave : stubs.leaveUnsaved);
   }
 
   /** Returns the number of a new exit at the present instruction. */
@@ -68,11 +179,7 @@ final class BlockWriter {
         kind == Exit.READ_MISS
             ? stubs.readMiss
             : kind == Exit.WRITE_MISS ? stubs.writeMiss : stubs.leave;
-    later(
-        () -> {
-          x.bind(site);
-          e.exit(exit, stub);
-        });
+    later(new BranchExit(e, site, exit, stub));
   }
 
   /** Leaves the present instruction to the interpreter. */

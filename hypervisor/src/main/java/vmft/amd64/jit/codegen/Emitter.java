@@ -3,6 +3,7 @@ package vmft.amd64.jit.codegen;
 import static vmft.engine.jit.platform.X86Assembler.CMP;
 import static vmft.engine.jit.platform.X86Assembler.LEA;
 import static vmft.engine.jit.platform.X86Assembler.MOV;
+import static vmft.engine.jit.platform.X86Assembler.MOVZX_WORD;
 import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.R10;
 import static vmft.engine.jit.platform.X86Assembler.R11;
@@ -20,6 +21,8 @@ import static vmft.engine.jit.platform.X86Assembler.RDI;
 import static vmft.engine.jit.platform.X86Assembler.RDX;
 import static vmft.engine.jit.platform.X86Assembler.RSI;
 import static vmft.engine.jit.platform.X86Assembler.RSP;
+import static vmft.engine.jit.platform.X86Assembler.SAR;
+import static vmft.engine.jit.platform.X86Assembler.SHL;
 import static vmft.engine.jit.platform.X86Assembler.SHR;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
 import static vmft.engine.jit.platform.X86Assembler.SUB;
@@ -48,13 +51,24 @@ final class Emitter {
     R9, RCX, RDX, RBX, R10, R11, R8, RDI, NONE, NONE, NONE, NONE, R12, R13, R14, NONE
   };
 
-  /** The host's register for the guest's stack pointer. */
+  /**
+   * The host's register for the guest's stack pointer. Code with windows has it as a pointer into
+   * one.
+   */
   static final int STACK = HOMES[RSP];
 
   private static final int ENTRY_SHIFT = Integer.numberOfTrailingZeros(Context.TLB_ENTRY_BYTES);
 
   final X86Assembler x;
   private final Encoder encoder;
+  private int[] homes = HOMES;
+
+  /** For code with windows: the stub that turns {@link #STACK} into a pointer. Else 0. */
+  private int translateStack;
+
+  // The guest's register that rax has just been stored to, and the position after that
+  private int inRax;
+  private int inRaxAt;
 
   Emitter(X86Assembler x) {
     this.x = x;
@@ -62,8 +76,26 @@ final class Emitter {
   }
 
   /** The host's register for one of the guest's; {@link #NONE} if it lives in its {@link #slot}. */
-  static int home(int guest) {
-    return HOMES[guest];
+  int home(int guest) {
+    return isPointer(guest) ? NONE : homes[guest];
+  }
+
+  private boolean isPointer(int guest) {
+    return guest == RSP && translateStack != 0;
+  }
+
+  static int[] usualHomes() {
+    return HOMES.clone();
+  }
+
+  /**
+   * @param loop whose registers the following code has, or null
+   * @param stub see {@link #translateStack}
+   */
+  void useRegisters(Loop loop, int stub) {
+    homes = loop == null ? HOMES : loop.homes;
+    translateStack = stub;
+    forgetRax();
   }
 
   static int slot(int guest) {
@@ -79,21 +111,47 @@ final class Emitter {
     encoder.encode(instruction, 0);
   }
 
+  /** Other code may lead to the present position. */
+  void forgetRax() {
+    inRaxAt = 0;
+  }
+
   // These leave the flags alone
 
   void loadGuest(int host, int guest) {
-    if (home(guest) == NONE) {
+    if (isPointer(guest)) {
+      x.memory(MOV, host, RBP, Context.STACK_OFFSET);
+      x.scaledSum(host, host, STACK, 0);
+    } else if (guest == inRax && inRaxAt == x.position()) {
+      x.move(host, RAX);
+    } else if (home(guest) == NONE) {
       x.memory(MOV, host, RBP, slot(guest));
     } else {
       x.move(host, home(guest));
     }
   }
 
+  /** Changes rsi if it sets the stack pointer. */
   void storeGuest(int guest, int host) {
-    if (home(guest) == NONE) {
+    if (isPointer(guest)) {
+      x.move(STACK, host);
+      x.call(translateStack);
+    } else if (home(guest) == NONE) {
       x.memory(STORE, host, RBP, slot(guest));
+      inRax = guest;
+      inRaxAt = host == RAX ? x.position() : 0;
     } else {
       x.move(home(guest), host);
+    }
+  }
+
+  /**
+   * Stores the homes of a set of the guest's registers in their slots, or loads them from there.
+   */
+  void moveHomes(int operation, int guests) {
+    for (int rest = guests; rest != 0; rest &= rest - 1) {
+      int guest = Integer.numberOfTrailingZeros(rest);
+      x.memory(operation, home(guest), RBP, slot(guest));
     }
   }
 
@@ -140,6 +198,28 @@ final class Emitter {
     }
   }
 
+  /** Sets rsi to the delta for the guest's address in another register. */
+  void lookUp(int address) {
+    x.bytes(0xc4, 0xe3 ^ (address & 8) << 2, 0xfb, 0xf0); // rorx rsi,address
+    x.bytes(0xc0 | RSI << 3 | address & 7, Context.REGION_SHIFT);
+    x.registers(MOVZX_WORD, false, RSI, RSI);
+    scaled(MOV, true, RSI, RBP, RSI, 3, Context.DELTAS);
+  }
+
+  /** Turns the delta in rsi into a pointer. */
+  void addToDelta(int address) {
+    x.scaledSum(RSI, RSI, address, 0);
+  }
+
+  /**
+   * Sets a field of the context to the pointer for the guest's address in a register. Changes rsi.
+   */
+  void storePointer(int field, int address) {
+    lookUp(address);
+    addToDelta(address);
+    x.memory(STORE, RSI, RBP, field);
+  }
+
   /** Sets a register to the address that a code page has in the context, plus an offset. */
   void addressInPage(int register, CodePage page, long offset) {
     x.memory(MOV, register, RBP, Context.addressField(page.number));
@@ -165,11 +245,24 @@ final class Emitter {
     x.indexed(SUB, true, RSI, RBP, RAX, tlb);
   }
 
-  /** Continues at the code for the target in rsi, or calls it. Changes the flags. */
-  void jumpToTarget(boolean calls) {
+  /** Sets ZF if the address in a register is canonical. */
+  void compareWithCanonical(int address, int temporary) {
+    x.move(temporary, address);
+    x.shift(SHL, true, temporary, Short.SIZE);
+    x.shift(SAR, true, temporary, Short.SIZE);
+    x.registers(CMP, temporary, address);
+  }
+
+  /** Sets rax to the place in the jump cache for the target in rsi. Changes the flags. */
+  void hashTarget() {
     x.registers(0x69, false, RAX, RSI); // imul
     x.word(Context.JUMP_HASH);
     x.shift(SHR, false, RAX, Integer.SIZE - Context.JUMP_BITS);
+  }
+
+  /** Continues at the code for the target in rsi, or calls it. Changes the flags. */
+  void jumpToTarget(boolean calls) {
+    hashTarget();
     scaled(0xff, false, calls ? 2 : 4, RBP, RAX, 3, Context.JUMPS);
   }
 

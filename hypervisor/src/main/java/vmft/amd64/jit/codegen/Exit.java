@@ -8,14 +8,20 @@ public enum Exit {
   /** No instructions are left at a return or an indirect jump to that address. */
   STOP,
 
+  /** No instructions are left at a backward jump within its page. */
+  STOP_AT,
+  /** An access has failed in a window. */
+  WINDOW,
   /** The TLB lacks that address. */
   READ_MISS,
   WRITE_MISS,
 
+  /** The instruction is {@code rdtsc} or {@code rdtscp}, without a prefix. */
+  CLOCK,
   /** The interpreter has to execute the instruction. */
   INTERPRET,
 
-  /** A jump forward in its page has no target yet; it arrives with saved flags. */
+  /** A jump in its page has no target yet; it arrives with saved flags. */
   LINK,
 
   /** The same with the flags in the host's. */
@@ -28,5 +34,8 @@ public enum Exit {
   LINK_FAR,
 
   /** An instruction continues in another page than the one that it was translated with. */
-  CROSSING
+  CROSSING;
+
+  /** {@code rdtscp} has one more. */
+  public static final int RDTSC_BYTES = 2;
 }

@@ -14,6 +14,10 @@ public final class Exits {
 
   private static final Exit[] KINDS = Exit.values();
 
+  // In lookedUp, beside the number of a register
+  public static final int DELTA = 16;
+  public static final int POINTER = 32;
+
   // Fields
   private static final int KIND_AND_PAGE = 0;
   private static final int OFFSET = 1;
@@ -58,10 +62,15 @@ public final class Exits {
     return size++;
   }
 
-  /** Lets the exits from {@code first} on continue at the code of the following instruction. */
-  void continueAt(int first, int position, int uncounted) {
+  /**
+   * Lets the exits from {@code first} on continue at the code of the following instruction.
+   *
+   * @param lookedUp see {@link #lookedUp}
+   */
+  void continueAt(int first, int position, int uncounted, int lookedUp) {
     for (int at = first * FIELDS; at < size * FIELDS; at += FIELDS) {
       fields[at + NEXT] = position;
+      fields[at + OFFSET] |= lookedUp << 16;
       fields[at + COUNTS] |= uncounted << 16;
     }
   }
@@ -77,7 +86,16 @@ public final class Exits {
 
   /** Where the guest stands, from the start of that page. */
   public int offset(int exit) {
-    return fields[exit * FIELDS + OFFSET];
+    int field = fields[exit * FIELDS + OFFSET];
+    return next(exit) == 0 ? field : field & 0xffff;
+  }
+
+  /**
+   * What the code at {@link #next} expects in rsi: the {@link #DELTA} for one of the guest's
+   * registers, or that register as a {@link #POINTER} into a window. 0 for nothing.
+   */
+  public int lookedUp(int exit) {
+    return next(exit) == 0 ? 0 : fields[exit * FIELDS + OFFSET] >> 16;
   }
 
   /** Instructions that have retired, but that the code has not subtracted yet. May be negative. */
@@ -90,7 +108,10 @@ public final class Exits {
     return fields[exit * FIELDS + POSITION];
   }
 
-  /** The size of an access, or the number of the page in which an instruction continues. */
+  /**
+   * The size of an access or of a reading of the clock, or the number of the page in which an
+   * instruction continues.
+   */
   public int detail(int exit) {
     return fields[exit * FIELDS + DETAIL];
   }

@@ -32,14 +32,18 @@ final class Flags {
   private final HostModel model;
 
   private boolean inHost;
-  private boolean saved = true;
+  private boolean saved;
   private int undefined;
 
   /** After a shift by cl: the table that has the undefined flags for its count. */
   private int table = NONE;
 
-  /** Starts with saved flags. */
-  Flags(Emitter e, HostModel model) {
+  /**
+   * @param saved false to start with exact flags in the host's
+   */
+  Flags(Emitter e, HostModel model, boolean saved) {
+    this.saved = saved;
+    inHost = !saved;
     this.e = e;
     this.x = e.x;
     this.model = model;
@@ -47,9 +51,8 @@ final class Flags {
 
   /** For the code at the other end of a branch. */
   Flags copy() {
-    Flags copy = new Flags(e, model);
+    Flags copy = new Flags(e, model, saved);
     copy.inHost = inHost;
-    copy.saved = saved;
     copy.undefined = undefined;
     copy.table = table;
     return copy;

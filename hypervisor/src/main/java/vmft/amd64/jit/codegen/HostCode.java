@@ -6,7 +6,7 @@ import static vmft.engine.jit.platform.X86Assembler.R13;
 import static vmft.engine.jit.platform.X86Assembler.R14;
 import static vmft.engine.jit.platform.X86Assembler.R8;
 import static vmft.engine.jit.platform.X86Assembler.RAX;
-import static vmft.engine.jit.platform.X86Assembler.RBP;
+import static vmft.engine.jit.platform.X86Assembler.RCX;
 import static vmft.engine.jit.platform.X86Assembler.RDI;
 import static vmft.engine.jit.platform.X86Assembler.RSI;
 import static vmft.engine.jit.platform.X86Assembler.RSP;
@@ -17,6 +17,7 @@ import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.Mnemonic;
 import com.github.icedland.iced.x86.OpKind;
 import com.github.icedland.iced.x86.Register;
+import vmft.amd64.jit.isa.InstructionSet.Kind;
 import vmft.amd64.jit.isa.Op;
 import vmft.engine.jit.platform.X86Assembler;
 
@@ -26,11 +27,10 @@ import vmft.engine.jit.platform.X86Assembler;
  * lock}: only one thread runs the guest.
  */
 final class HostCode {
-  /**
-   * The guest's registers that may lend their home to an instruction, which names at most three.
-   */
+  /** The host's registers that an instruction may borrow. It names at most three, and a base. */
   private static final int[] LENDERS = {R14, R13, R12, RDI};
 
+  private final BlockWriter block;
   private final Emitter e;
   private final X86Assembler x;
 
@@ -41,13 +41,17 @@ final class HostCode {
   private int lent;
   private final int[] hosts = new int[16];
 
-  HostCode(Emitter e) {
-    this.e = e;
+  private boolean usesRax;
+  private boolean usesRsi;
+
+  HostCode(BlockWriter block) {
+    this.block = block;
+    this.e = block.e;
     this.x = e.x;
   }
 
   /** The instruction as it is encoded, but with the guest's registers. */
-  static Instruction plain(Op op, int base, int displacement) {
+  static Instruction plain(Op op, Address address) {
     Instruction plain = op.instruction.copy();
     plain.setLockPrefix(false);
     plain.setRepePrefix(false);
@@ -57,11 +61,13 @@ final class HostCode {
     plain.setSegmentPrefix(Register.NONE);
     plain.setCode(withAnyAddress(plain.getCode()));
     if (op.memory != Op.NONE) {
-      plain.setMemoryBase(Register.RAX + base);
-      plain.setMemoryIndex(Register.NONE);
+      plain.setMemoryBase(Register.RAX + address.base());
+      plain.setMemoryIndex(
+          address.index() == Emitter.NONE ? Register.NONE : Register.RAX + address.index());
       plain.setMemoryIndexScale(1);
-      plain.setMemoryDisplacement64(displacement);
-      plain.setMemoryDisplSize(displacement == 0 ? 0 : Long.BYTES);
+      plain.setMemoryDisplacement64(address.displacement());
+      plain.setMemoryDisplSize(
+          address.displacement() == 0 ? 0 : 1); // the encoder takes more if it has to
     }
     return plain;
   }
@@ -116,35 +122,80 @@ final class HostCode {
   /**
    * Writes the instruction. Only its own effects reach the flags.
    *
-   * @param base with the displacement, the host's address of its memory operand; rsi or rbp
+   * @param address of its memory operand
+   * @return the guest's registers that may have changed, as {@link MemoryCode#changed} takes them
    */
-  void write(Op op, int base, int displacement) {
-    Instruction plain = plain(op, base, displacement);
+  int write(Op op, Address address) {
     if (op.addressesBit()) { // with the bit's number in rax, from MemoryCode
+      Instruction plain = plain(op, address);
       plain.setOp1Register(name(RAX, op.size));
       e.encode(plain);
-      return;
+      return -1;
     }
-    assign(op);
+    if (op.mnemonic == Mnemonic.MOV && writeMove(op, address)) {
+      return op.memory == 0 ? 0 : 1 << Emitter.number(op.instruction.getOp0Register());
+    }
+    assign(op, address.base());
+    boolean isAdded = address.base() == RAX && usesRax;
+    if (isAdded) {
+      e.addToDelta(RAX);
+    }
+    Instruction plain = plain(op, isAdded ? Address.IN_RSI : address);
     for (int i = 0; i < plain.getOpCount(); i++) {
       if (isGeneral(plain, i) && !isHighByte(plain.getOpRegister(i))) {
         int register = plain.getOpRegister(i);
         plain.setOpRegister(i, name(hosts[Emitter.number(register)], Register.getSize(register)));
       }
     }
-    for (int rest = lent; rest != 0; rest &= rest - 1) {
-      x.memory(STORE, Emitter.home(first(rest)), RBP, Emitter.slot(first(rest)));
-    }
+    e.moveHomes(STORE, lent);
     for (int rest = needed; rest != 0; rest &= rest - 1) {
       e.loadGuest(hosts[first(rest)], first(rest));
     }
+    if (op.memory != Op.NONE) {
+      block.mayFault(lent);
+    }
     e.encode(plain);
-    for (int rest = written; rest != 0; rest &= rest - 1) {
+    for (int rest = written & ~(1 << RSP); rest != 0; rest &= rest - 1) {
       e.storeGuest(first(rest), hosts[first(rest)]);
     }
-    for (int rest = lent; rest != 0; rest &= rest - 1) {
-      x.memory(MOV, Emitter.home(first(rest)), RBP, Emitter.slot(first(rest)));
+    if ((written >> RSP & 1) != 0) {
+      e.storeGuest(RSP, hosts[RSP]);
     }
+    e.moveHomes(MOV, lent);
+    // Comparisons of strings set ecx.
+    return usesRsi || op.impliesRax() ? -1 : written | (op.kind == Kind.VECTOR ? 1 << RCX : 0);
+  }
+
+  /**
+   * Writes the usual moves, which are every third instruction, without iced. Returns false for
+   * others.
+   */
+  private boolean writeMove(Op op, Address address) {
+    Instruction i = op.instruction;
+    int code = i.getCode();
+    boolean wide = code == Code.MOV_R64_RM64 || code == Code.MOV_RM64_R64;
+    if (!wide && code != Code.MOV_R32_RM32 && code != Code.MOV_RM32_R32) {
+      return false;
+    }
+    if (op.memory == 0) {
+      int from = Emitter.number(i.getOp1Register());
+      boolean fits = e.home(from) != Emitter.NONE || address.base() != RAX;
+      if (fits) {
+        block.access(STORE, wide, e.valueOf(from, RAX), address);
+      }
+      return fits;
+    }
+    int to = Emitter.number(i.getOp0Register());
+    int host = e.home(to) == Emitter.NONE ? RAX : e.home(to);
+    if (op.memory == 1) {
+      block.access(MOV, wide, host, address);
+    } else if (wide) {
+      host = e.valueOf(Emitter.number(i.getOp1Register()), host);
+    } else {
+      x.registers(MOV, false, host, e.valueOf(Emitter.number(i.getOp1Register()), RAX));
+    }
+    e.storeGuest(to, host);
+    return true;
   }
 
   private static int first(int set) {
@@ -152,14 +203,14 @@ final class HostCode {
   }
 
   /** Chooses the host's register for each of the guest's that the instruction uses. */
-  private void assign(Op op) {
+  private void assign(Op op, int base) {
     Instruction i = op.instruction;
     named = op.impliesRax() ? 1 << RAX : 0;
     needed = named;
     written = named;
     lent = 0;
     boolean needsRax = named != 0 || needsAccumulator(op);
-    boolean lacksPrefix = false; // ah to bh exclude the registers from r8 on
+    boolean lacksPrefix = op.namesHighByte;
     for (int operand = 0; operand < i.getOpCount(); operand++) {
       if (isGeneral(i, operand)) {
         int register = i.getOpRegister(operand);
@@ -167,33 +218,34 @@ final class HostCode {
         named |= guest;
         needed |= op.overwrites(operand) && op.sizeOf(operand) >= Integer.BYTES ? 0 : guest;
         written |= op.writes(operand) ? guest : 0;
-        lacksPrefix |= isHighByte(register);
       }
     }
-    boolean isRaxFree = true;
-    boolean isRsiFree = op.memory == Op.NONE;
+    usesRax = false;
+    usesRsi = false;
     for (int rest = named; rest != 0; rest &= rest - 1) { // rax comes first
       int guest = first(rest);
-      int home = Emitter.home(guest);
+      int home = e.home(guest);
       if (home != Emitter.NONE && !(lacksPrefix && home >= R8) && !(needsRax && guest == RAX)) {
         hosts[guest] = home;
-      } else if (isRaxFree) {
+      } else if (!usesRax) {
         hosts[guest] = RAX;
-        isRaxFree = false;
-      } else if (isRsiFree) {
+        usesRax = true;
+      } else if (!usesRsi && op.memory == Op.NONE) {
         hosts[guest] = RSI;
-        isRsiFree = false;
+        usesRsi = true;
       } else {
-        hosts[guest] = borrow();
+        hosts[guest] = borrow(base);
       }
     }
   }
 
-  private int borrow() {
-    for (int guest : LENDERS) {
-      if (((named | lent) >> guest & 1) == 0) {
-        lent |= 1 << guest;
-        return Emitter.home(guest);
+  private int borrow(int base) {
+    for (int host : LENDERS) {
+      for (int guest = 0; guest < hosts.length && host != base; guest++) {
+        if (e.home(guest) == host && ((named | lent) >> guest & 1) == 0) {
+          lent |= 1 << guest;
+          return host;
+        }
       }
     }
     throw new IllegalStateException("engine: an instruction has too many registers");

@@ -8,6 +8,7 @@ import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.RAX;
 import static vmft.engine.jit.platform.X86Assembler.RBP;
 import static vmft.engine.jit.platform.X86Assembler.RSI;
+import static vmft.engine.jit.platform.X86Assembler.RSP;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
 import static vmft.engine.jit.platform.X86Assembler.SUB_I;
 
@@ -28,6 +29,8 @@ final class JumpCode {
   /** From the field that a link to another page compares, to the distance of its jump. */
   static final int FIELD_TO_JUMP = 4 + 6 + 1;
 
+  private static final int NO_CALL = 0;
+
   private final BlockWriter block;
   private final MemoryCode memory;
   private final Emitter e;
@@ -41,12 +44,15 @@ final class JumpCode {
   }
 
   /** Whether {@link #write} handles the instruction. */
-  static boolean handles(Op op) {
+  static boolean handles(Op op, boolean isUser) {
     Instruction i = op.instruction;
     if (i.isJccShortOrNear() || i.isJmpShortOrNear() || i.isCallNear()) {
       return MemoryCode.isNear(i.getNearBranch64());
     }
-    return i.isJmpNearIndirect() || i.isCallNearIndirect() || op.mnemonic == Mnemonic.RET;
+    return i.isJmpNearIndirect()
+        || i.isCallNearIndirect()
+        || op.mnemonic == Mnemonic.RET && i.getStackPointerIncrement() <= Context.STACK_STEP
+        || op.mnemonic == (isUser ? Mnemonic.SYSCALL : Mnemonic.SYSRETQ);
   }
 
   /** Whether a jump from an offset in a page is no place to stop. */
@@ -64,20 +70,33 @@ final class JumpCode {
       jump(target);
     } else if (op.mnemonic == Mnemonic.RET) {
       block.mayExit();
-      memory.stack(Emitter.STACK, 0, false);
-      x.memory(MOV, RSI, RSI, 0);
+      block.access(MOV, true, RSI, memory.word(RSP, 0, false));
       e.add(Emitter.STACK, i.getStackPointerIncrement());
       subtract(block.uncounted + 1);
-      x.ret(); // the code after the call tests the result
+      x.jumpIf(LESS_EQUAL, block.stubs.stopAtReturn);
+      x.ret(); // the code after the call checks the target
     } else if (op.mnemonic == Mnemonic.JMP) {
       block.mayExit();
       memory.loadIntoRsi(op);
       subtract(block.uncounted + 1);
       x.jumpIf(LESS_EQUAL, block.stubs.stop);
       e.jumpToTarget(false);
-    } else {
+    } else if (op.mnemonic == Mnemonic.CALL) {
       call(op, target);
+    } else {
+      changeMode(op);
     }
+  }
+
+  private void changeMode(Op op) {
+    SystemCallStubs stubs = block.stubs.systemCalls;
+    boolean calls = op.mnemonic == Mnemonic.SYSCALL;
+    block.mayExit();
+    x.call(calls ? stubs.mayCall : stubs.mayReturn);
+    block.exitIf(NOT_EQUAL, Exit.INTERPRET, 0);
+    e.addressInPage(RSI, block.page, block.offset + op.length);
+    subtract(block.uncounted + 1);
+    x.jump(calls ? stubs.calls : stubs.returns);
   }
 
   private void subtract(int instructions) {
@@ -88,27 +107,42 @@ final class JumpCode {
   void jump(int target) {
     if (!leadsForward(block.offset, target)) {
       block.flags.clobber();
-      jumpAndCheck(target, block.uncounted, false);
+      jumpAndCheck(target, block.uncounted, NO_CALL);
       return;
     }
-    if (!block.flags.areExact()) {
+    if (!fit(target)) {
       block.flags.save();
     }
     block.count(0);
-    linkLater(x.jump(), target, block.flags.areSaved());
+    block.linkLater(x.jump(), target, block.flags.areSaved());
   }
 
-  private void linkLater(int site, int target, boolean saved) {
-    int exit =
-        block.exits.add(
-            saved ? Exit.LINK : Exit.LINK_UNSAVED, block.page.number, target, 0, site, 0);
+  /** Whether the code at a target can take the flags as they are. */
+  private boolean fit(int target) {
+    return block.flags.areExact() || block.loop != null && block.loop.ignoresFlagsAt(target);
+  }
+
+  /**
+   * A backward branch together with the instruction before it, which sets all flags and cannot
+   * fail. The test for a stop comes before both, so the flags need not be saved.
+   *
+   * @param comparison writes that instruction
+   */
+  void closeLoop(Runnable comparison, Op branch, int target) {
+    int condition = branch.instruction.getConditionCode() - ConditionCode.O;
+    subtract(block.uncounted + 2);
+    block.uncounted = 0;
+    int ended = x.jumpIf(LESS_EQUAL);
+    comparison.run();
+    block.linkLater(x.jumpIf(condition), target, false);
+    int notTaken = x.position();
+    Flags flags = block.flags.copy();
     block.later(
         () -> {
-          x.bind(site);
-          if (!saved) {
-            Flags.store(x);
-          }
-          e.exit(exit, block.stubs.leave);
+          x.bind(ended);
+          comparison.run();
+          x.jumpIf(condition ^ 1, notTaken);
+          block.leave(block.exits.add(Exit.STOP_AT, block.page.number, target, 0, 0, 0), flags);
         });
   }
 
@@ -117,16 +151,17 @@ final class JumpCode {
     block.flags.require(op.flagsRead());
     int uncounted = ++block.uncounted;
     boolean isForward = leadsForward(block.offset, target);
-    if (isForward && block.flags.areExact()) {
+    if (isForward && fit(target)) {
       block.count(0);
-      linkLater(x.jumpIf(condition), target, block.flags.areSaved());
+      block.linkLater(x.jumpIf(condition), target, block.flags.areSaved());
       return;
     }
     Flags taken = block.flags.copy();
     if (target >= 0 && target <= block.offset) { // a loop, so its code stays together
+      memory.lookedUp = 0;
       int notTaken = x.jumpIf(condition ^ 1);
       taken.save();
-      jumpAndCheck(target, uncounted, false);
+      jumpAndCheck(target, uncounted, NO_CALL);
       x.bind(notTaken);
       return;
     }
@@ -137,26 +172,34 @@ final class JumpCode {
           taken.save();
           if (isForward) {
             e.add(Emitter.LEFT, -uncounted);
-            linkLater(x.jump(), target, true);
+            block.linkLater(x.jump(), target, true);
           } else {
-            jumpAndCheck(target, uncounted, false);
+            jumpAndCheck(target, uncounted, NO_CALL);
           }
         });
   }
 
-  /** A jump or call after which a run may stop. The flags must have been saved. */
-  private void jumpAndCheck(int target, int instructions, boolean calls) {
+  /**
+   * A jump or call after which a run may stop. The flags must have been saved.
+   *
+   * @param returnsTo the offset whose address a call has in rax, or {@link #NO_CALL}
+   */
+  private void jumpAndCheck(int target, int instructions, int returnsTo) {
+    boolean calls = returnsTo != NO_CALL;
     boolean isFar = target < 0 || target >= Mmu.PAGE;
     subtract(instructions);
     if (!isFar && !calls) {
       int site = x.jumpIf(GREATER);
-      e.exit(
-          block.exits.add(Exit.LINK_BACK, block.page.number, target, 0, site, 0),
-          block.stubs.leave);
+      if (block.loop != null) {
+        block.linkLater(site, target, true);
+        block.loop.leave(e);
+      }
+      Exit kind = block.loop == null ? Exit.LINK_BACK : Exit.STOP_AT;
+      e.exit(block.exits.add(kind, block.page.number, target, 0, site, 0), block.stubs.leave);
       return;
     }
     int ended = x.jumpIf(LESS_EQUAL);
-    int unknown = isFar ? checkPage(target & -Mmu.PAGE, CodePages.NO_PAGE) : ended;
+    int unknown = isFar ? checkPage(target & -Mmu.PAGE, returnsTo) : ended;
     int site = x.jumpOrCall(calls);
     int exit =
         block.exits.add(
@@ -175,8 +218,13 @@ final class JumpCode {
   }
 
   /** Compares the page at a distance with an expected one. Returns the jump for another. */
-  private int checkPage(int distance, int expected) {
-    compareWithPage(distance, expected);
+  private int checkPage(int distance, int returnsTo) {
+    if (returnsTo == NO_CALL) {
+      compareWithPage(distance, CodePages.NO_PAGE);
+    } else {
+      e.add(RAX, distance - returnsTo);
+      x.memory(CMP, RAX, RBP, Context.addressField(CodePages.NO_PAGE));
+    }
     return x.jumpIf(NOT_EQUAL);
   }
 
@@ -198,16 +246,20 @@ final class JumpCode {
     block.mayExit();
     if (!isDirect) {
       memory.loadIntoRsi(op);
+    }
+    if (!isDirect && !block.usesWindow) {
       x.memory(STORE, RSI, RBP, Context.TEMPORARY);
     }
-    memory.stack(Emitter.STACK, -Long.BYTES, true);
+    Address top = memory.word(RSP, -Long.BYTES, true);
     e.addressInPage(RAX, block.page, next);
-    x.memory(STORE, RAX, RSI, 0);
+    block.access(STORE, true, RAX, top);
     e.add(Emitter.STACK, -Long.BYTES);
     if (isDirect) {
-      jumpAndCheck(target, block.uncounted + 1, true);
+      jumpAndCheck(target, block.uncounted + 1, next);
     } else {
-      x.memory(MOV, RSI, RBP, Context.TEMPORARY);
+      if (!block.usesWindow) {
+        x.memory(MOV, RSI, RBP, Context.TEMPORARY);
+      }
       subtract(block.uncounted + 1);
       int ended = x.jumpIf(LESS_EQUAL);
       e.jumpToTarget(true);
@@ -220,7 +272,6 @@ final class JumpCode {
           });
     }
     block.uncounted = 0;
-    x.jumpIf(LESS_EQUAL, block.stubs.stop);
     e.checkTarget(block.page, next, block.stubs.lookup);
   }
 }

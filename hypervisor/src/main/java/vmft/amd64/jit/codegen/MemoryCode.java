@@ -12,6 +12,7 @@ import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.RAX;
 import static vmft.engine.jit.platform.X86Assembler.RBP;
 import static vmft.engine.jit.platform.X86Assembler.RSI;
+import static vmft.engine.jit.platform.X86Assembler.RSP;
 import static vmft.engine.jit.platform.X86Assembler.SAR;
 
 import com.github.icedland.iced.x86.Instruction;
@@ -22,11 +23,20 @@ import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.platform.X86Assembler;
 
-/** Computes the guest's addresses, and turns them into the host's. Changes rax and rsi. */
+/**
+ * Computes the guest's addresses, and turns them into the host's: with a delta that leads into a
+ * window, or by the TLB. Changes rax and rsi.
+ */
 final class MemoryCode {
+  /** A register so near to an address is very likely in the same region. */
+  private static final int NEAR = 1 << 20;
+
   private final BlockWriter block;
   private final Emitter e;
   private final X86Assembler x;
+
+  /** What rsi has from an earlier instruction, as in {@link Exits#lookedUp}. */
+  int lookedUp;
 
   MemoryCode(BlockWriter block) {
     this.block = block;
@@ -51,6 +61,43 @@ final class MemoryCode {
   }
 
   /**
+   * Whether the host would fault precisely, and without locking its bus. A conversion sets its
+   * flags in MXCSR before its store faults.
+   */
+  static boolean fitsWindows(Op op) {
+    return op.memory == Op.NONE
+        || !op.addressesBit()
+            && !op.isMasked()
+            && op.mnemonic != Mnemonic.XCHG
+            && op.mnemonic != Mnemonic.VCVTPS2PH;
+  }
+
+  /** Whether the address is a register and a small displacement. */
+  static boolean isBased(Op op) {
+    return op.memory != Op.NONE
+        && Register.isGPR64(op.instruction.getMemoryBase())
+        && op.instruction.getMemoryIndex() == Register.NONE
+        && !isSegmented(op)
+        && isWithin(op.instruction.getMemoryDisplacement64(), NEAR);
+  }
+
+  private static boolean isSegmented(Op op) {
+    int segment = op.instruction.getSegmentPrefix();
+    return segment == Register.FS || segment == Register.GS;
+  }
+
+  private static boolean isWithin(long distance, int limit) {
+    return distance > -limit && distance < limit;
+  }
+
+  /** The code has changed a set of the guest's registers. -1 also stands for rsi. */
+  void changed(int guests) {
+    if ((guests >> (lookedUp & 15) & 1) != 0 || (guests >> RSP & 1) != 0) {
+      lookedUp = 0;
+    }
+  }
+
+  /**
    * Sets a register to what {@code lea} computes. Leaves the flags alone.
    *
    * @param wide false for only the low half
@@ -63,11 +110,12 @@ final class MemoryCode {
       e.addressInPage(target, block.page, 0);
       x.memory(LEA, isWide, target, target, (int) (block.offset + displacement));
     } else if (i.getMemoryIndex() != Register.NONE) {
+      int index = e.valueOf(Emitter.number(i.getMemoryIndex()), RAX);
       int base =
           i.getMemoryBase() == Register.NONE
               ? Emitter.NONE
-              : e.valueOf(Emitter.number(i.getMemoryBase()), RSI);
-      int index = e.valueOf(Emitter.number(i.getMemoryIndex()), RAX);
+              : e.valueOf(Emitter.number(i.getMemoryBase()), index == RAX ? RSI : RAX);
+      changed(base == RSI ? -1 : 0);
       e.scaled(LEA, isWide, target, base, index, i.getRawMemoryIndexScale(), (int) displacement);
     } else if (i.getMemoryBase() == Register.NONE) {
       e.constant(target, isWide ? displacement : displacement & 0xffff_ffffL);
@@ -78,19 +126,96 @@ final class MemoryCode {
           LEA,
           isWide,
           target,
-          e.valueOf(Emitter.number(i.getMemoryBase()), RSI),
+          e.valueOf(Emitter.number(i.getMemoryBase()), RAX),
           (int) displacement);
     }
   }
 
+  /** The host's address of the memory operand. Only after {@link BlockWriter#mayAccess}. */
+  Address operand(Op op, boolean writes) {
+    if (block.usesWindow) {
+      return inWindow(op);
+    }
+    inTlb(op, writes);
+    return Address.IN_RSI;
+  }
+
+  private Address inWindow(Op op) {
+    Instruction i = op.instruction;
+    long displacement = i.getMemoryDisplacement64();
+    if (isBased(op)) {
+      return inWindow(Emitter.number(i.getMemoryBase()), (int) displacement, op.namesHighByte);
+    }
+    lookedUp = 0;
+    boolean isAbsolute =
+        i.getMemoryBase() == Register.NONE
+            && i.getMemoryIndex() == Register.NONE
+            && !op.hasShortAddress();
+    if (isSegmented(op) && isAbsolute && isWithin(displacement, NEAR)) {
+      x.memory(
+          MOV,
+          RSI,
+          RBP,
+          i.getSegmentPrefix() == Register.FS ? Context.FS_POINTER : Context.GS_POINTER);
+      return new Address(RSI, (int) displacement);
+    }
+    if (!isSegmented(op)
+        && i.isIPRelativeMemoryOperand()
+        && isWithin(block.offset + displacement, Context.REACH)) {
+      x.memory(MOV, RSI, RBP, Context.pointerField(block.page.number));
+      return new Address(RSI, (int) (block.offset + displacement));
+    }
+    offset(op, RAX, true);
+    if (isSegmented(op)) {
+      x.memory(MOV, RSI, RBP, segmentBase(op));
+      x.scaledSum(RAX, RAX, RSI, 0);
+    }
+    e.lookUp(RAX);
+    return new Address(RAX, RSI, 0);
+  }
+
   /**
-   * Sets rsi to the host's address of the memory operand. Only after {@link BlockWriter#mayExit}.
+   * @param lacksPrefix whether the instruction cannot name the registers from r8 on
    */
-  void operand(Op op, boolean writes) {
+  private Address inWindow(int guest, int displacement, boolean lacksPrefix) {
+    if (guest == RSP && !lacksPrefix) {
+      return new Address(Emitter.STACK, displacement);
+    }
+    if (lookedUp != (Exits.POINTER | guest)) {
+      if (block.loop != null && block.loop.hasPointer(guest)) {
+        x.memory(MOV, RSI, RBP, Context.POINTERS + Long.BYTES * guest);
+      } else {
+        int base = e.valueOf(guest, RAX);
+        if (lookedUp != (Exits.DELTA | guest)) {
+          e.lookUp(base);
+        }
+        if (base != RAX && !lacksPrefix) {
+          lookedUp = Exits.DELTA | guest;
+          return new Address(base, RSI, displacement);
+        }
+        e.addToDelta(base);
+      }
+    }
+    lookedUp = guest == RSP ? 0 : Exits.POINTER | guest;
+    return new Address(RSI, displacement);
+  }
+
+  /** Passes a hint on to the host. Compressors and collectors of garbage rely on those. */
+  void prefetch(Op op) {
+    if (block.usesWindow && op.prefetches() && !op.instruction.isIPRelativeMemoryOperand()) {
+      Address at = inWindow(op);
+      x.indexed(0x0f18, false, 1, at.base(), at.index(), at.displacement()); // prefetcht0
+    }
+  }
+
+  private static int segmentBase(Op op) {
+    return op.instruction.getSegmentPrefix() == Register.FS ? Context.FS_BASE : Context.GS_BASE;
+  }
+
+  private void inTlb(Op op, boolean writes) {
     offset(op, RSI, true);
-    int segment = op.instruction.getSegmentPrefix();
-    if (segment == Register.FS || segment == Register.GS) {
-      x.memory(ADD, RSI, RBP, segment == Register.FS ? Context.FS_BASE : Context.GS_BASE);
+    if (isSegmented(op)) {
+      x.memory(ADD, RSI, RBP, segmentBase(op));
     }
     if (op.addressesBit()) {
       int shift = Integer.numberOfTrailingZeros(op.size);
@@ -118,10 +243,14 @@ final class MemoryCode {
     }
   }
 
-  /** Sets rsi to the host's address of the eight bytes at a distance from a host's register. */
-  void stack(int pointer, int distance, boolean writes) {
-    x.memory(LEA, RSI, pointer, distance);
+  /** The host's address of the eight bytes at a distance from one of the guest's registers. */
+  Address word(int guest, int distance, boolean writes) {
+    if (block.usesWindow) {
+      return inWindow(guest, distance, false);
+    }
+    x.memory(LEA, RSI, e.valueOf(guest, RSI), distance);
     translate(Long.BYTES, writes, false);
+    return Address.IN_RSI;
   }
 
   /**
@@ -131,6 +260,7 @@ final class MemoryCode {
    */
   private void translate(int size, boolean writes, boolean isMasked) {
     int tlb = writes ? Context.WRITE_TLB : Context.READ_TLB;
+    lookedUp = 0;
     e.findInTlb(tlb);
     x.immediate(CMP_I, RSI, Mmu.PAGE - size);
     block.exitIf(
@@ -144,8 +274,8 @@ final class MemoryCode {
     if (op.memory == Op.NONE) {
       x.registers(MOV, wide, RSI, e.valueOf(Emitter.number(op.instruction.getOp0Register()), RSI));
     } else {
-      operand(op, false);
-      x.memory(MOV, wide, RSI, RSI, 0);
+      block.access(MOV, wide, RSI, operand(op, false));
     }
+    lookedUp = 0;
   }
 }

@@ -33,7 +33,7 @@ import vmft.engine.jit.platform.X86Assembler;
  * of the guest otherwise.
  */
 final class StringStubs {
-  private static final int SOURCE = Emitter.home(RSI);
+  private static final int SOURCE = Emitter.usualHomes()[RSI];
 
   /** By {@link #index}. */
   private final int[] positions = new int[8];

@@ -3,8 +3,8 @@ package vmft.amd64.jit.codegen;
 import static vmft.engine.jit.platform.X86Assembler.ADD;
 import static vmft.engine.jit.platform.X86Assembler.AND_I;
 import static vmft.engine.jit.platform.X86Assembler.CMP;
+import static vmft.engine.jit.platform.X86Assembler.CMP_I;
 import static vmft.engine.jit.platform.X86Assembler.EQUAL;
-import static vmft.engine.jit.platform.X86Assembler.LESS_EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.MOV;
 import static vmft.engine.jit.platform.X86Assembler.MOVZX_BYTE;
 import static vmft.engine.jit.platform.X86Assembler.MOVZX_WORD;
@@ -47,11 +47,28 @@ public final class Stubs {
   /** Takes the {@link Cpu} and the code to run, as {@link NativeCall} passes them. */
   public final int enter;
 
-  /** The same without the vector registers, for code that ends at {@link #leaveLight}. */
+  /** The same for one instruction of the interpreter, which uses no window. */
+  final int enterStep;
+
+  /** That without the vector registers, for code that ends at {@link #leaveLight}. */
   final int enterLight;
 
   final int leave;
   final int leaveLight;
+
+  /** As {@link #leave}, with exact flags in the host's. */
+  final int leaveUnsaved;
+
+  /**
+   * A subroutine that turns the guest's stack pointer into a pointer into a window. Changes rsi.
+   */
+  final int translateStack;
+
+  /**
+   * Does that, and the same for fs and gs, if the context has windows. Changes rax and the flags,
+   * too.
+   */
+  final int translateBases;
 
   // Before an exit, these undo what the look into the TLB has done to rsi.
   final int readMiss;
@@ -62,8 +79,13 @@ public final class Stubs {
 
   final int unknownTarget;
   final int stop;
+
+  /** The same in place of a return. */
+  final int stopAtReturn;
+
   final int unknownReturn;
   final StringStubs strings;
+  final SystemCallStubs systemCalls;
 
   /** The first position after the stubs. */
   final int end;
@@ -75,24 +97,72 @@ public final class Stubs {
     this.e = e;
     this.x = e.x;
     x.put(0xcc); // no code has position 0
-    enter = writeEntry(true);
-    enterLight = writeEntry(false);
+    translateBases = x.position();
+    translateStack = writeTranslation();
+    enter = writeEntry(true, true);
+    enterStep = writeEntry(true, false);
+    enterLight = writeEntry(false, false);
+    leaveUnsaved = x.position();
+    Flags.store(x);
     leave = writeExit(true);
     leaveLight = writeExit(false);
     readMiss = writeMissExit(Context.READ_TLB);
     writeMiss = writeMissExit(Context.WRITE_TLB);
     unknownTarget = x.position();
-    e.exit(Exits.LOOKUP, leave);
+    writeSecondLook();
+    stopAtReturn = x.position();
+    e.add(RSP, Long.BYTES); // Java repairs a stack that has lost its bottom
     stop = x.position();
     e.exit(Exits.STOP, leave);
     unknownReturn = x.position();
     e.add(RSP, -Long.BYTES); // the bottom of the stack stays
-    x.jumpIf(LESS_EQUAL, stop);
     lookup = x.position();
     e.jumpToTarget(false);
     strings = new StringStubs(e);
+    systemCalls = new SystemCallStubs(e, this);
     end = x.position();
     x.flush();
+  }
+
+  /** Returns the position of the part for the stack. */
+  private int writeTranslation() {
+    x.storeWord(RBP, Context.STACK_OFFSET, 0);
+    x.memoryImmediate(CMP_I, RBP, Context.HAS_WINDOWS, 0);
+    int without = x.jumpIf(EQUAL);
+    x.memory(MOV, RAX, RBP, Context.FS_BASE);
+    e.storePointer(Context.FS_POINTER, RAX);
+    x.memory(MOV, RAX, RBP, Context.GS_BASE);
+    e.storePointer(Context.GS_POINTER, RAX);
+    int forStack = x.position();
+    e.lookUp(Emitter.STACK);
+    x.scaledSum(Emitter.STACK, Emitter.STACK, RSI, 0);
+    x.unary(X86Assembler.NOT, true, RSI);
+    e.add(RSI, 1);
+    x.memory(STORE, RSI, RBP, Context.STACK_OFFSET);
+    x.bind(without);
+    x.ret();
+    return forStack;
+  }
+
+  /** Takes the target's code from {@link Context#RIVALS}, unless that is what has just failed. */
+  private void writeSecondLook() {
+    x.move(RAX, RSI);
+    x.immediate(AND_I, false, RAX, Context.RIVAL_ENTRIES - 1);
+    x.registers(ADD, false, RAX, RAX);
+    e.scaled(CMP, true, RSI, RBP, RAX, 3, Context.RIVALS);
+    int unknown = x.jumpIf(NOT_EQUAL);
+    x.push(RCX);
+    e.scaled(MOV, true, RCX, RBP, RAX, 3, Context.RIVALS + Long.BYTES);
+    e.hashTarget();
+    e.scaled(CMP, true, RCX, RBP, RAX, 3, Context.JUMPS);
+    e.scaled(STORE, true, RCX, RBP, RAX, 3, Context.JUMPS);
+    x.move(RAX, RCX);
+    x.pop(RCX);
+    int failed = x.jumpIf(EQUAL);
+    x.jumpRegister(RAX);
+    x.bind(unknown);
+    x.bind(failed);
+    e.exit(Exits.LOOKUP, leave);
   }
 
   private int writeMissExit(int tlb) {
@@ -107,7 +177,7 @@ public final class Stubs {
     x.memory(STORE, through, toBase, to);
   }
 
-  private int writeEntry(boolean withVectors) {
+  private int writeEntry(boolean withVectors, boolean withWindows) {
     int start = x.position();
     IntStream.of(CALLEE_SAVED).forEach(x::push);
     x.move(RSI, RDX);
@@ -125,19 +195,20 @@ public final class Stubs {
     copy(RBP, Context.GS_BASE, RSI, Cpu.offsetOf(Reg.GS_BASE), RAX);
     copy(RBP, Context.KERNEL_GS_BASE, RSI, Cpu.offsetOf(Reg.KERNEL_GS_BASE), RAX);
     x.memory(MOV, RAX, RSI, Cpu.offsetOf(Reg.RFLAGS));
-    x.memory(X86Assembler.STORE_BYTE, false, RAX, RBP, Context.FLAGS);
-    x.immediate(AND_I, RAX, ~Bits.STATUS);
-    x.memory(STORE, RAX, RBP, Context.OTHER_FLAGS);
-    x.memory(0xf7, false, 0, RSI, Cpu.offsetOf(Reg.RFLAGS)); // test
-    x.word(Bits.OF);
-    x.memory(0x0f90 | NOT_EQUAL, false, 0, RBP, Context.OVERFLOW); // setne
+    splitFlags(x);
     for (int guest = 0; guest < 16; guest++) {
-      int host = Emitter.home(guest) == Emitter.NONE ? RAX : Emitter.home(guest);
+      int host = e.home(guest) == Emitter.NONE ? RAX : e.home(guest);
       x.memory(MOV, host, RSI, guest * Long.BYTES);
       e.storeGuest(guest, host);
     }
+    if (withWindows) {
+      x.call(translateBases);
+    } else {
+      x.storeWord(RBP, Context.STACK_OFFSET, 0);
+    }
     Flags.load(x);
-    x.memory(MOV, RSI, RSI, Cpu.offsetOf(Reg.RIP));
+    x.memory(MOV, RSI, RBP, Context.CPU);
+    x.memory(MOV, RSI, RSI, Cpu.EXIT_ADDRESS);
     x.jumpThrough(RBP, Context.ENTRY, false);
     return start;
   }
@@ -190,6 +261,7 @@ public final class Stubs {
     int start = x.position();
     x.memory(MOV, RAX, RBP, Context.CPU);
     x.memory(STORE, RSI, RAX, Cpu.EXIT_ADDRESS);
+    x.memory(ADD, Emitter.STACK, RBP, Context.STACK_OFFSET);
     for (int guest = 0; guest < 16; guest++) {
       x.memory(STORE, e.valueOf(guest, RSI), RAX, guest * Long.BYTES);
     }
@@ -197,6 +269,7 @@ public final class Stubs {
     x.memory(STORE, RSP, RAX, Cpu.CALLS);
     x.memory(MOV, false, RSI, RBP, Context.EXIT);
     x.memory(STORE, RSI, RAX, Cpu.EXIT);
+    copy(RAX, Cpu.offsetOf(Reg.FS_BASE), RBP, Context.FS_BASE, RSI);
     copy(RAX, Cpu.offsetOf(Reg.GS_BASE), RBP, Context.GS_BASE, RSI);
     copy(RAX, Cpu.offsetOf(Reg.KERNEL_GS_BASE), RBP, Context.KERNEL_GS_BASE, RSI);
     composeFlags(x, RSI);
@@ -219,6 +292,15 @@ public final class Stubs {
     x.shift(SHL, false, register, Integer.numberOfTrailingZeros(Bits.OF));
     x.memory(OR, false, register, RBP, Context.OTHER_FLAGS);
     x.bytes(0x40, 0x0a, 0x45 | register << 3, Context.FLAGS); // or with the low byte
+  }
+
+  /** The inverse of {@link #composeFlags}, from rax. */
+  static void splitFlags(X86Assembler x) {
+    x.memory(X86Assembler.STORE_BYTE, false, RAX, RBP, Context.FLAGS);
+    x.bytes(0xf6, 0xc4, Bits.OF >> 8); // test ah
+    x.memory(0x0f90 | NOT_EQUAL, false, 0, RBP, Context.OVERFLOW); // setne
+    x.immediate(AND_I, RAX, ~Bits.STATUS);
+    x.memory(STORE, RAX, RBP, Context.OTHER_FLAGS);
   }
 
   private void storeVectors() {

@@ -4,7 +4,6 @@ import static vmft.engine.jit.platform.X86Assembler.MOV;
 import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.RAX;
 import static vmft.engine.jit.platform.X86Assembler.RBP;
-import static vmft.engine.jit.platform.X86Assembler.RSI;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
 
 import com.github.icedland.iced.x86.FlowControl;
@@ -47,6 +46,7 @@ final class Translator {
   private final BitSet targets = new BitSet();
   private final int[] liveBefore = new int[MAX_INSTRUCTIONS + 1];
   private int start;
+  private int end;
   private CodePage rest;
 
   /**
@@ -60,7 +60,7 @@ final class Translator {
     this.model = model;
     this.pauses = pauses;
     memory = new MemoryCode(block);
-    host = new HostCode(block.e);
+    host = new HostCode(block);
     basic = new BasicCode(block, memory);
     jumps = new JumpCode(block, memory);
   }
@@ -71,13 +71,13 @@ final class Translator {
    * @param continuation the page in which the first instruction continues, or null
    * @param known the offsets at which the page has blocks
    */
-  int read(CodePage page, int offset, CodePage continuation, BitSet known) {
-    block.page = page;
+  int read(int offset, CodePage continuation, BitSet known) {
+    CodePage page = block.page;
     start = offset;
     rest = continuation;
     ops.clear();
     targets.clear();
-    int end = offset;
+    end = offset;
     Op op =
         rest == null
             ? decoder.decode(page.physical + end)
@@ -94,26 +94,63 @@ final class Translator {
               || end >= Mmu.PAGE
               || ops.size() == MAX_INSTRUCTIONS
               || known.get(end)
-              || targets.get(end);
+              || targets.get(end)
+              || block.loop != null && block.loop.at(end) == null;
       op = ends ? null : decoder.decode(page.physical + end);
     }
     page.markTranslated(offset, Math.min(end, Mmu.PAGE) - offset);
     if (end > Mmu.PAGE) {
       rest.markTranslated(0, end - Mmu.PAGE);
     }
-    findLiveFlags(end);
+    findLiveFlags();
     return (ops.size() + 1) * MAX_BYTES_EACH;
   }
 
-  private static boolean endsBlock(Op op) {
-    return switch (op.instruction.getFlowControl()) {
-      case FlowControl.NEXT,
-          FlowControl.CONDITIONAL_BRANCH,
-          FlowControl.CALL,
-          FlowControl.INDIRECT_CALL ->
-          false;
-      default -> true;
+  /** The offset behind the block that has been read. */
+  int end() {
+    return Math.min(end, Mmu.PAGE);
+  }
+
+  /** The instruction at an offset if it has been translated, and a {@link Loop} can have it. */
+  Op inLoops(int offset) {
+    Op op = block.page.translated.get(offset) ? decoder.decode(block.page.physical + offset) : null;
+    if (op == null
+        || offset + op.length >= Mmu.PAGE
+        || !isTranslated(op, offset)
+        || !usesWindow(op, offset)) {
+      return null;
+    }
+    long target = offset + op.instruction.getNearBranch64();
+    boolean fits =
+        Loop.jumps(op)
+            ? target >= 0 && target < Mmu.PAGE
+            : runsOnHost(op, offset) || op.kind == Kind.NOTHING || BasicCode.isSimple(op);
+    return fits ? op : null;
+  }
+
+  private boolean usesWindow(Op op, int offset) {
+    return block.page.usesWindows() && !block.avoided.get(offset) && MemoryCode.fitsWindows(op);
+  }
+
+  /** Whether its code has no exit, if it is translated. */
+  static boolean isPlain(Op op) {
+    return switch (op.kind) {
+      case INTEGER, VECTOR -> op.memory == Op.NONE;
+      case NOTHING -> true;
+      default -> op.mnemonic == Mnemonic.LEA && op.sizeOf(0) > Short.BYTES;
     };
+  }
+
+  private static boolean endsBlock(Op op) {
+    return op.mnemonic == Mnemonic.SYSCALL
+        || switch (op.instruction.getFlowControl()) {
+          case FlowControl.NEXT,
+              FlowControl.CONDITIONAL_BRANCH,
+              FlowControl.CALL,
+              FlowControl.INDIRECT_CALL ->
+              false;
+          default -> true;
+        };
   }
 
   private boolean runsOnHost(Op op, int offset) {
@@ -129,18 +166,15 @@ final class Translator {
   /**
    * A flag is live if an instruction may read it, or if an exit may come before its next change.
    */
-  private void findLiveFlags(int end) {
+  private void findLiveFlags() {
     liveBefore[ops.size()] = Bits.STATUS;
     int offset = end;
     for (int i = ops.size() - 1; i >= 0; i--) {
       Op op = ops.get(i);
       offset -= op.length;
       boolean isPlain =
-          runsOnHost(op, offset)
-              ? op.memory == Op.NONE
-              : isTranslated(op, offset)
-                  && (op.kind == Kind.NOTHING
-                      || op.mnemonic == Mnemonic.LEA && op.sizeOf(0) > Short.BYTES);
+          isPlain(op)
+              && (op.kind == Kind.VECTOR ? runsOnHost(op, offset) : isTranslated(op, offset));
       liveBefore[i] =
           isPlain && rest == null
               ? liveBefore[i + 1] & ~op.flagsWritten() | op.flagsRead()
@@ -154,12 +188,16 @@ final class Translator {
   }
 
   /**
-   * Writes the block that has been read. It starts with saved flags.
+   * Writes the block that has been read.
    *
+   * @param saved whether it starts with saved flags
    * @return whether it ends with a jump that the target's code may replace
    */
-  boolean write() {
-    block.flags = new Flags(block.e, model);
+  boolean write(boolean saved) {
+    int first = block.x.position();
+    block.flags = new Flags(block.e, model, saved);
+    memory.lookedUp = 0;
+    block.e.forgetRax();
     block.uncounted = 0;
     block.offset = start;
     if (rest != null) {
@@ -171,45 +209,104 @@ final class Translator {
     for (int i = 0; i < ops.size(); i++) {
       block.offset = offset;
       offset += ops.get(i).length;
-      write(i);
+      if (closesLoop(i)) {
+        closeLoop(ops.get(i), ops.get(++i), offset);
+        offset += ops.get(i).length;
+      } else {
+        write(i);
+      }
     }
     if (endsBlock(ops.get(ops.size() - 1))) {
       return false;
+    }
+    if (block.x.position() == first) {
+      block.x.put(0x90); // with the count, room for the jump that drops the block
     }
     jumps.jump(offset);
     return offset < Mmu.PAGE;
   }
 
+  /** Whether {@link JumpCode#closeLoop} handles an instruction and the next one. */
+  private boolean closesLoop(int index) {
+    Op op = ops.get(index);
+    int next = block.offset + op.length;
+    if (!block.page.usesWindows()
+        || index + 1 == ops.size()
+        || !ops.get(index + 1).instruction.isJccShortOrNear()) {
+      return false;
+    }
+    long target = next + ops.get(index + 1).instruction.getNearBranch64();
+    return target >= 0
+        && target <= next
+        && op.kind == Kind.INTEGER
+        && liveBefore[index] == 0
+        && op.flagsUndefined(0) == 0
+        && isTranslated(ops.get(index + 1), next);
+  }
+
+  private void closeLoop(Op comparison, Op branch, int branchOffset) {
+    Flags flags = block.flags;
+    jumps.closeLoop(
+        () -> {
+          host.write(comparison, Address.IN_RSI);
+          flags.after(comparison);
+        },
+        branch,
+        Loop.target(branchOffset, branch));
+    block.offset = branchOffset;
+    memory.lookedUp = 0;
+  }
+
   private void write(int index) {
     Op op = ops.get(index);
     boolean isTranslated = isTranslated(op, block.offset);
-    if (isTranslated && JumpCode.handles(op)) {
+    block.usesWindow = rest == null && usesWindow(op, block.offset);
+    if (isTranslated && JumpCode.handles(op, (block.page.mode & Context.USER) != 0)) {
       jumps.write(op);
+      memory.changed(op.instruction.isJccShortOrNear() ? 0 : -1);
       return;
     }
     int firstExit = block.exits.size();
     if (runsOnHost(op, block.offset)) {
       writeForHost(op, index);
-    } else if (!isTranslated || op.kind != Kind.NOTHING && !basic.write(op, pauses)) {
-      block.interpret();
+    } else if (isTranslated && op.kind == Kind.NOTHING) {
+      memory.prefetch(op);
+    } else {
+      if (!isTranslated || !basic.write(op, pauses)) {
+        block.interpret();
+      }
+      memory.changed(isTranslated && BasicCode.isSimple(op) ? 0 : -1);
     }
     block.uncounted++;
-    if (!endsBlock(op)) {
-      block.exits.continueAt(firstExit, block.x.position(), block.uncounted);
+    if (block.exits.size() > firstExit && block.loop == null) {
+      block.e.forgetRax();
+    }
+    if (!endsBlock(op) && block.loop == null) { // Java has no way into a loop but its head
+      block.exits.continueAt(firstExit, block.x.position(), block.uncounted, memory.lookedUp);
     }
   }
 
   private void writeForHost(Op op, int index) {
-    if (op.memory != Op.NONE) {
+    int live = liveBefore[index + 1];
+    if (block.page.usesWindows() && BasicCode.stepsStack(op)) {
+      basic.stepStack(op, live != 0);
+      block.flags.after(op);
+      return;
+    }
+    Address address = Address.IN_RSI;
+    if (op.memory != Op.NONE && !block.usesWindow) {
       block.mayExit();
-      memory.operand(op, op.writes(op.memory));
+      address = memory.operand(op, op.writes(op.memory));
     }
     if (op.addressesBit()) {
       block.x.memory(STORE, RAX, RBP, Context.TEMPORARY);
     }
-    block.flags.before(op, liveBefore[index + 1]);
+    block.flags.before(op, live);
     if (op.addressesBit()) {
       block.x.memory(MOV, RAX, RBP, Context.TEMPORARY);
+    }
+    if (op.memory != Op.NONE && block.usesWindow) {
+      address = memory.operand(op, op.writes(op.memory));
     }
     int next = block.offset + op.length;
     Instruction following = index + 1 < ops.size() ? ops.get(index + 1).instruction : null;
@@ -218,7 +315,7 @@ final class Translator {
         && JumpCode.leadsForward(next, next + following.getNearBranch64())) {
       block.count(2); // so that the host can fuse the two
     }
-    host.write(op, RSI, 0);
+    memory.changed(host.write(op, address));
     block.flags.after(op);
   }
 
@@ -226,7 +323,9 @@ final class Translator {
    * Writes code that executes one instruction for the interpreter, as {@link Host} describes it.
    */
   void writeStep(Op op) {
-    Flags flags = new Flags(block.e, model);
+    Flags flags = new Flags(block.e, model, true);
+    block.usesWindow = false;
+    block.e.useRegisters(null, 0);
     memory.keepBitInOperand(op);
     block.x.memory(STORE, RAX, RBP, Context.TEMPORARY);
     flags.before(op, Bits.STATUS);
@@ -235,7 +334,7 @@ final class Translator {
     if (op.kind == Kind.X87) {
       block.x.memory(0xdd, false, 4, RBP, Context.X87_IMAGE); // frstor
     }
-    host.write(op, RBP, Context.OPERAND);
+    host.write(op, new Address(RBP, Context.OPERAND));
     if (op.kind == Kind.X87) {
       block.x.memory(0xdd, false, 6, RBP, Context.X87_IMAGE); // fnsave, which also resets the unit
     }

@@ -121,6 +121,11 @@ public final class Interpreter {
     return trapAfter(op, steps);
   }
 
+  /** Executes {@code rdtsc} or {@code rdtscp} for generated code, without changing rip. */
+  public void readTime(int mnemonic) {
+    system.readTime(mnemonic);
+  }
+
   private Fault trapAfter(Op op, boolean stepped) {
     boolean steps =
         switch (op.mnemonic) {

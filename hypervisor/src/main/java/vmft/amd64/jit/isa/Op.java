@@ -1,5 +1,6 @@
 package vmft.amd64.jit.isa;
 
+import com.github.icedland.iced.x86.Code;
 import com.github.icedland.iced.x86.FlowControl;
 import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.MemorySize;
@@ -49,29 +50,71 @@ public final class Op {
   /** Its size in bytes. */
   public final int size;
 
-  /** A byte for each operand, with iced's {@code OpAccess}. Only if the host executes it. */
-  private final long accesses;
+  /** By {@link #form}: {@link #accesses} plus {@link #KNOWN}. Threads would all store the same. */
+  private static final int[] ACCESSES = new int[1 << 15];
+
+  private static final int KNOWN = 1 << 31;
+
+  /** Whether it names one of ah to bh, which exclude the registers from r8 on. */
+  public final boolean namesHighByte;
+
+  /** Four bits for each operand, with iced's {@code OpAccess}. Only if the host executes it. */
+  private final int accesses;
+
+  /** Null for other instructions. */
+  private final Shift shift;
+
+  private final int flagsWritten;
 
   Op(Instruction instruction, InstructionInfoFactory infos) {
     this.instruction = instruction;
     kind = InstructionSet.kindOf(instruction);
     mnemonic = instruction.getMnemonic();
     length = instruction.getLength();
-    InstructionInfo info =
-        kind == Kind.INTERPRETED || kind == Kind.NOTHING
-            ? null
-            : infos.getInfo(
-                instruction,
-                InstructionInfoOptions.NO_MEMORY_USAGE | InstructionInfoOptions.NO_REGISTER_USAGE);
     int inMemory = NONE;
-    long all = 0;
-    for (int i = 0; i < instruction.getOpCount(); i++) {
-      inMemory = instruction.getOpKind(i) == OpKind.MEMORY ? i : inMemory;
-      all |= info == null ? 0 : (long) info.getOpAccess(i) << 8 * i;
+    boolean high = false;
+    for (int i = instruction.getOpCount() - 1; i >= 0; i--) {
+      int operand = instruction.getOpKind(i);
+      int register = operand == OpKind.REGISTER ? instruction.getOpRegister(i) : Register.NONE;
+      inMemory = operand == OpKind.MEMORY ? i : inMemory;
+      high |= register >= Register.AH && register <= Register.BH;
     }
     memory = kind == Kind.NOTHING ? NONE : inMemory;
-    accesses = all;
+    namesHighByte = high;
     size = MemorySize.getSize(instruction.getMemorySize());
+    shift = Shift.of(mnemonic);
+    accesses = kind == Kind.INTERPRETED || kind == Kind.NOTHING ? 0 : findAccesses(infos);
+    flagsWritten =
+        shift == null
+            ? statusFlags(instruction.getRflagsModified())
+            : shiftsByCl() ? 0 : shift.written(sizeOf(0), constantCount());
+  }
+
+  /**
+   * What decides how it accesses its operands. {@code xor} reads no register that it names twice.
+   */
+  private int form() {
+    boolean namesTwice =
+        instruction.getOp1Kind() == OpKind.REGISTER
+            && instruction.getOp0Register() == instruction.getOp1Register();
+    return instruction.getCode() << 2 | (memory == NONE ? 0 : 1) | (namesTwice ? 2 : 0);
+  }
+
+  /** iced takes longer for this than for decoding. Only general registers and memory are exact. */
+  private int findAccesses(InstructionInfoFactory infos) {
+    int form = form();
+    if (ACCESSES[form] == 0) {
+      InstructionInfo info =
+          infos.getInfo(
+              instruction,
+              InstructionInfoOptions.NO_MEMORY_USAGE | InstructionInfoOptions.NO_REGISTER_USAGE);
+      int all = KNOWN;
+      for (int i = 0; i < instruction.getOpCount(); i++) {
+        all |= info.getOpAccess(i) << 4 * i;
+      }
+      ACCESSES[form] = all;
+    }
+    return ACCESSES[form];
   }
 
   /** The instruction's flags as bits of RFLAGS, from those of iced. */
@@ -80,12 +123,16 @@ public final class Op {
   }
 
   private int access(int operand) {
-    return (int) (accesses >> 8 * operand) & 0xff;
+    return accesses >> 4 * operand & 15;
   }
 
   public boolean writes(int operand) {
-    return access(operand) >= OpAccess.WRITE && access(operand) <= OpAccess.READ_COND_WRITE
-        || operand == 0 && isShift();
+    return isWrite(access(operand)) || operand == 0 && isShift();
+  }
+
+  /** Whether one of iced's {@code OpAccess} may change its operand. */
+  public static boolean isWrite(int access) {
+    return access >= OpAccess.WRITE && access <= OpAccess.READ_COND_WRITE;
   }
 
   /** Whether the old value of an operand does not matter. */
@@ -137,17 +184,31 @@ public final class Op {
     };
   }
 
+  public boolean prefetches() {
+    return switch (instruction.getCode()) {
+      case Code.PREFETCHT0_M8,
+          Code.PREFETCHT1_M8,
+          Code.PREFETCHT2_M8,
+          Code.PREFETCHNTA_M8,
+          Code.PREFETCHW_M8 ->
+          true;
+      default -> false;
+    };
+  }
+
   /** Whether a run can stop after it, wherever it leads. */
   public boolean isAlwaysAStop() {
     return mnemonic == Mnemonic.CALL
         || mnemonic == Mnemonic.RET
+        || mnemonic == Mnemonic.SYSCALL
+        || mnemonic == Mnemonic.SYSRETQ
         || mnemonic == Mnemonic.JMP && instruction.getFlowControl() == FlowControl.INDIRECT_BRANCH;
   }
 
   // Flags, as bits of RFLAGS
 
   public boolean isShift() {
-    return Shift.of(mnemonic) != null;
+    return shift != null;
   }
 
   /** Whether the count in cl decides which flags it changes. */
@@ -167,10 +228,7 @@ public final class Op {
 
   /** The flags whose old value is certain to be lost. */
   public int flagsWritten() {
-    if (isShift()) {
-      return shiftsByCl() ? 0 : Shift.of(mnemonic).written(sizeOf(0), constantCount());
-    }
-    return statusFlags(instruction.getRflagsModified());
+    return flagsWritten;
   }
 
   /**
@@ -180,7 +238,7 @@ public final class Op {
    */
   public int flagsUndefined(int cl) {
     if (isShift()) {
-      return Shift.of(mnemonic).undefined(sizeOf(0), shiftsByCl() ? cl : constantCount());
+      return shift.undefined(sizeOf(0), shiftsByCl() ? cl : constantCount());
     }
     return switch (mnemonic) {
       // Only AF, which all processors clear. The self-test checks that.

@@ -55,7 +55,7 @@ final class SystemInstructions {
       case CLI, STI -> setInterruptFlag(op.mnemonic == STI);
       case IN, OUT -> usePort(op);
       case CPUID -> identify();
-      case RDTSC, RDTSCP -> readTime(op);
+      case RDTSC, RDTSCP -> readTime(op.mnemonic);
       case RDPID -> operands.set(op, 0, cpu.get(Reg.TSC_AUX));
       case RDPMC -> Fault.require(false);
       case RDFSBASE, RDGSBASE -> operands.set(op, 0, cpu.get(base(op.mnemonic == RDFSBASE)));
@@ -154,10 +154,10 @@ final class SystemInstructions {
     }
   }
 
-  private void readTime(Op op) {
+  void readTime(int mnemonic) {
     Fault.require(cpu.ring() == 0 || !cpu.has(Reg.CR4, Bits.CR4_TSD));
     operands.setPair(registers.timeStamp());
-    if (op.mnemonic == RDTSCP) {
+    if (mnemonic == RDTSCP) {
       cpu.set(Reg.RCX, cpu.get(Reg.TSC_AUX));
     }
   }

@@ -13,14 +13,17 @@ public final class CodePage {
 
   public final long physical;
 
-  /** See {@link Context#mode}. */
+  /** See {@link Context#codeMode}. */
   public final int mode;
 
   /** The bytes from which code has been generated. */
-  final BitSet translated = new BitSet();
+  public final BitSet translated = new BitSet();
 
   /** The same page of RAM in another mode, or null. */
   final CodePage other;
+
+  /** Stores near its code since the last translation. */
+  int stores;
 
   CodePage(int number, long physical, int mode, CodePage other) {
     this.number = number;
@@ -29,8 +32,13 @@ public final class CodePage {
     this.other = other;
   }
 
-  /** A change of these bytes will drop the page. */
+  public boolean usesWindows() {
+    return (mode & Context.WINDOWS) != 0;
+  }
+
+  /** A change of these bytes will drop code. */
   public void markTranslated(int offset, int length) {
+    stores = 0;
     translated.set(offset, offset + length);
   }
 }

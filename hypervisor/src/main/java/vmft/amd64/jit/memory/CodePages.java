@@ -7,6 +7,17 @@ public final class CodePages {
   /** No page has this number, and no context has an address under it. */
   public static final int NO_PAGE = 0;
 
+  /** So many stores through Java cost more than translating a page again. */
+  private static final int MAX_STORES = 4096;
+
+  /** Has the code of the pages. */
+  @FunctionalInterface
+  public interface Owner {
+    /** Drops the blocks with any of these bytes. Returns false if the whole page has to go. */
+    boolean dropBlocks(CodePage page, int offset, int length);
+  }
+
+  private Owner owner;
   private final Contexts contexts;
   private final CodePage[] byPlace;
   private final CodePage[] byNumber = new CodePage[MAX_PAGES];
@@ -15,6 +26,10 @@ public final class CodePages {
   CodePages(Contexts contexts, int pagesOfRam) {
     this.contexts = contexts;
     byPlace = new CodePage[pagesOfRam];
+  }
+
+  public void setOwner(Owner next) {
+    owner = next;
   }
 
   public CodePage get(int number) {
@@ -34,12 +49,12 @@ public final class CodePages {
   CodePage map(Context context, long address, long physical) {
     int place = Contexts.page(physical);
     CodePage page = byPlace[place];
-    while (page != null && page.mode != context.mode) {
+    while (page != null && page.mode != context.codeMode()) {
       page = page.other;
     }
     if (page == null) {
       contexts.protect(place);
-      page = new CodePage(numbers++, physical & -Context.PAGE, context.mode, byPlace[place]);
+      page = new CodePage(numbers++, physical & -Context.PAGE, context.codeMode(), byPlace[place]);
       byPlace[place] = page;
       byNumber[page.number] = page;
       unmap(page);
@@ -60,15 +75,21 @@ public final class CodePages {
     }
   }
 
-  /** Drops the code of a page if it has been generated from any of these bytes. */
+  /** Drops the code that has been generated from any of these bytes. */
   void changing(long physical, int length) {
     int place = Contexts.page(physical);
     int offset = (int) physical & Context.PAGE - 1;
     for (CodePage page = byPlace[place]; page != null; page = page.other) {
       int next = page.translated.nextSetBit(offset);
-      if (next >= 0 && next < offset + length || length == Context.PAGE) {
+      boolean hits = next >= 0 && next < offset + length;
+      if (length == Context.PAGE
+          || ++page.stores > MAX_STORES
+          || hits && !owner.dropBlocks(page, offset, length)) {
         drop(place);
         return;
+      }
+      if (hits) {
+        contexts.outdateCode();
       }
     }
   }

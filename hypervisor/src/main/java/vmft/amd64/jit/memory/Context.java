@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import vmft.amd64.PageEntry;
 import vmft.engine.MemorySnapshot;
+import vmft.engine.jit.memory.Payoff;
 import vmft.engine.jit.platform.NativeMemory;
 
 /**
@@ -22,6 +23,9 @@ public final class Context {
 
   /** Vector instructions may raise exceptions, so the interpreter has to execute them. */
   public static final int CAREFUL = 2;
+
+  /** Only of code: it reaches memory through {@link Regions}. */
+  public static final int WINDOWS = 4;
 
   // Copies from the Cpu, while generated code runs
   /** The general registers that have no place in the host's. */
@@ -45,29 +49,76 @@ public final class Context {
   public static final int HOST_MXCSR = 64;
   public static final int ENTRY = 72;
 
+  /** What turns the host's register for the stack pointer into the guest's rsp. */
+  public static final int STACK_OFFSET = 80;
+
+  // The bases of fs and gs, as addresses of the host
+  public static final int FS_POINTER = 88;
+  public static final int GS_POINTER = 96;
+
+  /** Not 0 if {@link #DELTAS} is filled. */
+  public static final int HAS_WINDOWS = 104;
+
   /** The memory operand of an instruction that the host executes for the interpreter. */
   public static final int OPERAND = 128;
 
   /** The state of x87 for such an instruction, as {@code fnsave} writes it. */
   public static final int X87_IMAGE = 256;
 
+  /** By the guest's register: its value as an address of the host, while a loop runs. */
+  public static final int POINTERS = 384;
+
   /** Constant tables of the code generator. */
   public static final int TABLES = 1024;
 
-  /** By {@link CodePage#number}: the page's virtual address in this context. */
+  /**
+   * By {@link CodePage#number}: the page's virtual address in this context, and the same as an
+   * address of the host.
+   */
   private static final int CODE_PAGES = 4096;
 
+  public static final int CODE_PAGE_BYTES = 2 * Long.BYTES;
+
   /** By a hash of the target: code that checks whether it is the target's. */
-  public static final int JUMPS = CODE_PAGES + CodePages.MAX_PAGES * Long.BYTES;
+  public static final int JUMPS = CODE_PAGES + CodePages.MAX_PAGES * CODE_PAGE_BYTES;
 
   public static final int JUMP_BITS = 14;
   public static final int JUMP_HASH = 0x9e3779b1;
 
+  /**
+   * A second jump cache, for targets that take each other's place in the first. By their low bits:
+   * the target, and its code.
+   */
+  public static final int RIVALS = JUMPS + (Long.BYTES << JUMP_BITS);
+
+  public static final int RIVAL_ENTRIES = 1 << 10;
+
   // An entry of a TLB has the guest's address of a page, and then the host's.
   public static final int TLB_ENTRIES = 1 << 15;
   public static final int TLB_ENTRY_BYTES = 16;
-  public static final int READ_TLB = JUMPS + (Long.BYTES << JUMP_BITS);
+  public static final int READ_TLB = RIVALS + 2 * Long.BYTES * RIVAL_ENTRIES;
   public static final int WRITE_TLB = READ_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES;
+
+  /**
+   * By bits 32 to 47 of an address: what leads it into a window. If the address is not canonical,
+   * neither is the sum.
+   */
+  public static final int DELTAS = WRITE_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES;
+
+  public static final int REGION_SHIFT = 32;
+  private static final int REGIONS = 1 << 16;
+
+  /** Bytes that are never mapped, on both sides of each region. */
+  static final int GUARD = 1 << 30;
+
+  /** The largest displacement from an address in a window. */
+  public static final int REACH = GUARD / 4;
+
+  /**
+   * So far may an instruction move the stack pointer without a look into {@link #DELTAS}. Each
+   * entry from Java looks, so a slice and the {@link #REACH} stay within the guard.
+   */
+  public static final int STACK_STEP = 4096;
 
   static final int PAGE = MemorySnapshot.PAGE_BYTES;
 
@@ -105,11 +156,21 @@ public final class Context {
 
   long lastUse;
 
+  /** Null while it has no windows. */
+  Regions regions;
+
+  /** Null until a slice has ended here. */
+  Payoff payoff;
+
+  // The access whose page fault the guest is handling; null for none
+  Access awaitedType;
+  long awaitedAddress;
+
   Context(int id, int mode) {
     this.id = id;
     this.mode = mode;
-    int size = WRITE_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES - REGISTERS;
-    memory = isUser() ? NativeMemory.data(size) : NativeMemory.huge(NativeMemory.HUGE_PAGE);
+    int size = DELTAS + REGIONS * Long.BYTES - REGISTERS;
+    memory = isUser() ? NativeMemory.data(size) : NativeMemory.huge(2 * NativeMemory.HUGE_PAGE);
     base = memory.address() - REGISTERS;
     bytes = memory.bytes().slice(-REGISTERS, size + REGISTERS).order(ByteOrder.LITTLE_ENDIAN);
     words = bytes.asLongBuffer();
@@ -127,6 +188,60 @@ public final class Context {
 
   private void set(int field, long value) {
     words.put(field >> 3, value);
+  }
+
+  // Windows
+
+  public boolean hasWindows() {
+    return regions != null;
+  }
+
+  /** The {@link CodePage#mode} of the code that runs here. */
+  int codeMode() {
+    return mode | (hasWindows() ? WINDOWS : 0);
+  }
+
+  /** Code has another form from now on, so no page keeps its address. */
+  void setRegions(Regions next) {
+    regions = next;
+    awaitedType = null;
+    set(HAS_WINDOWS, hasWindows() ? 1 : 0);
+    code.values().forEach(page -> unmap(page.number));
+    code.clear();
+  }
+
+  /** Whether generated code may run here without {@link Windows#settle}. */
+  boolean isSettled() {
+    return !hasWindows() || regions.isSettled && awaitedType == null;
+  }
+
+  /** Adds a cost to the account that decides about windows; see {@link Payoff}. */
+  public void charge(int cost) {
+    if (payoff != null) {
+      payoff.charge(cost);
+    }
+  }
+
+  /** What {@link #DELTAS} has for an address. */
+  public long delta(long address) {
+    return get(deltaField((int) (address >> REGION_SHIFT)));
+  }
+
+  void setDelta(int region, long delta) {
+    set(deltaField(region), delta);
+  }
+
+  private static int deltaField(int region) {
+    return DELTAS + (region & REGIONS - 1) * Long.BYTES;
+  }
+
+  /** The delta of {@code 1 << shift} bytes has changed. */
+  void moveCode(long start, int shift) {
+    codeIn(start, shift).values().forEach(this::point);
+  }
+
+  private void point(CodePage page) {
+    set(pointerField(page.number), addressOf(page) + delta(addressOf(page)));
   }
 
   // TLBs
@@ -182,6 +297,9 @@ public final class Context {
 
   /** Empties the TLB entries of a page of {@code 1 << shift} bytes. */
   void forgetData(long start, int shift) {
+    if (hasWindows()) {
+      regions.unmap(start, shift);
+    }
     int first = slot(start);
     int end = first + Math.min(1 << shift - PageEntry.PAGE_SHIFT, TLB_ENTRIES);
     for (int tlb = READ_TLB; tlb <= WRITE_TLB; tlb += WRITE_TLB - READ_TLB) {
@@ -198,7 +316,12 @@ public final class Context {
 
   /** The field with a code page's address. */
   public static int addressField(int number) {
-    return CODE_PAGES + number * Long.BYTES;
+    return CODE_PAGES + number * CODE_PAGE_BYTES;
+  }
+
+  /** The field with that address in a window. */
+  public static int pointerField(int number) {
+    return addressField(number) + Long.BYTES;
   }
 
   /** Only for a page whose code has just run here. */
@@ -212,6 +335,9 @@ public final class Context {
     if (old != address) {
       set(addressField(page.number), address);
       code.put(address, page);
+      if (hasWindows()) {
+        point(page);
+      }
     }
     return old != address && old != UNMAPPED;
   }
@@ -222,13 +348,20 @@ public final class Context {
 
   /** Takes the addresses from the code in a page of {@code 1 << shift} bytes. */
   void forgetCode(long start, int shift) {
-    Map<Long, CodePage> lost = code.subMap(start, true, start + ((1L << shift) - 1), true);
+    Map<Long, CodePage> lost = codeIn(start, shift);
     lost.values().forEach(page -> unmap(page.number));
     lost.clear();
   }
 
+  private Map<Long, CodePage> codeIn(long start, int shift) {
+    return code.subMap(start, true, start + ((1L << shift) - 1), true);
+  }
+
   public void rememberJump(long target, long hostCode) {
     set(JUMPS + ((int) target * JUMP_HASH >>> Integer.SIZE - JUMP_BITS) * Long.BYTES, hostCode);
+    int rival = RIVALS + ((int) target & RIVAL_ENTRIES - 1) * 2 * Long.BYTES;
+    set(rival, target);
+    set(rival + Long.BYTES, hostCode);
   }
 
   /**
@@ -237,6 +370,9 @@ public final class Context {
   public void forgetJumps(long miss) {
     for (int i = 0; i < 1 << JUMP_BITS; i++) {
       set(JUMPS + i * Long.BYTES, miss);
+    }
+    for (int i = 0; i < RIVAL_ENTRIES; i++) {
+      set(RIVALS + i * 2 * Long.BYTES, i + 1); // belongs to another entry
     }
   }
 

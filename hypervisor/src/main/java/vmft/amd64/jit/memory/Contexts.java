@@ -7,6 +7,7 @@ import vmft.amd64.Bits;
 import vmft.amd64.PageEntry;
 import vmft.amd64.Reg;
 import vmft.engine.jit.memory.Ram;
+import vmft.engine.jit.memory.WindowPool;
 
 /**
  * All {@link Context}s of a machine. Its harts share them, because they hold only what the page
@@ -25,6 +26,7 @@ public final class Contexts {
 
   final ShadowTables tables;
   public final CodePages codePages;
+  public final Windows windows;
 
   private final Consumer<Context> prepare;
   private final List<Context> all = new ArrayList<>();
@@ -37,6 +39,9 @@ public final class Contexts {
   /** For what the processor itself accesses, such as the descriptor tables. */
   private Context kernel;
 
+  /** The context of user mode that has the kernel's page table; null if there is none yet. */
+  private Context user;
+
   /** The bits of control registers that change what page tables mean. */
   long rules;
 
@@ -46,13 +51,14 @@ public final class Contexts {
   /**
    * @param prepare fills the code generator's parts of a new context
    */
-  public Contexts(Ram ram, long ramEnd, Consumer<Context> prepare) {
+  public Contexts(Ram ram, long ramEnd, WindowPool pool, Consumer<Context> prepare) {
     this.ram = ram;
     this.ramEnd = ramEnd;
     this.prepare = prepare;
     int pages = page(ram.size);
     tables = new ShadowTables(this, ram, pages);
     codePages = new CodePages(this, pages);
+    windows = new Windows(this, ram, pool);
     writers = new int[pages * WRITERS];
   }
 
@@ -77,7 +83,7 @@ public final class Contexts {
     return codeVersion;
   }
 
-  void outdateCode() {
+  public void outdateCode() {
     codeVersion++;
   }
 
@@ -95,6 +101,7 @@ public final class Contexts {
     long root = PageEntry.target(cpu.get(Reg.CR3));
     if (kernel == null || kernel.mode != careful) {
       kernel = find(careful, root);
+      user = null;
     }
     if (kernel.rootAddress != root) {
       if (root < ramEnd) {
@@ -103,11 +110,28 @@ public final class Contexts {
         tables.forget(kernel);
       }
       kernel.rootAddress = root;
+      user = null;
     }
-    Context next = cpu.ring() == 3 ? find(careful | Context.USER, root) : kernel;
+    if (user == null && cpu.ring() == 3) {
+      user = find(careful | Context.USER, root);
+    }
+    Context next = cpu.ring() == 3 ? user : kernel;
     if (!next.equals(current)) {
       current = next;
       outdateCode();
+    }
+  }
+
+  /** The value for {@link Cpu#OTHER_CONTEXT}. */
+  public long otherBase() {
+    Context other = current.isUser() ? kernel : user;
+    return other != null && other.isSettled() ? other.base : 0;
+  }
+
+  /** Generated code has returned in the context with this base. */
+  public void returnedIn(long base) {
+    if (base != current.base) {
+      current = current.isUser() ? kernel : user;
     }
   }
 
@@ -213,10 +237,12 @@ public final class Contexts {
     for (int way = page * WRITERS; way < (page + 1) * WRITERS; way++) {
       removeWriter(way);
     }
+    windows.protect((long) page * Context.PAGE);
   }
 
   public void protectAll() {
     all.forEach(Context::protectAll);
+    windows.protectAll();
   }
 
   public void free() {

@@ -25,7 +25,7 @@ public final class Cpu {
   /** The number of the exit that generated code has taken. */
   public static final int EXIT = CONTEXT + 24;
 
-  /** The guest's address that the exit is about. */
+  /** The guest's address that the exit is about. At an entry, the value for rsi. */
   public static final int EXIT_ADDRESS = CONTEXT + 32;
 
   /**
@@ -33,6 +33,11 @@ public final class Cpu {
    * predicts returns. It holds only the host's return addresses, and each checks the guest's.
    */
   public static final int CALLS = CONTEXT + 40;
+
+  /**
+   * The context that {@code syscall} or {@code sysret} leads to; 0 if Java has to execute those.
+   */
+  public static final int OTHER_CONTEXT = CONTEXT + 48;
 
   private static final int BYTES = 2 << 20;
   private static final int CALLS_TOP = BYTES - 64;
@@ -111,7 +116,7 @@ public final class Cpu {
 
   /** Has to precede each entry into generated code. A guest need not return from its calls. */
   public void trimCalls() {
-    if (address + CALLS_TOP - field(CALLS) > MAX_CALLS_BYTES) {
+    if (Long.compareUnsigned(address + CALLS_TOP - field(CALLS), MAX_CALLS_BYTES) > 0) {
       setField(CALLS, address + CALLS_TOP);
     }
   }

@@ -31,6 +31,11 @@ public final class Mmu {
   private final Observer observer;
   private Listener listener;
 
+  /** Whether accesses fill the windows, too; and whether one has. */
+  private boolean fillsWindows;
+
+  private boolean hasFilled;
+
   public Mmu(Ram ram, Contexts contexts, Bus bus, Observer observer) {
     this.ram = ram;
     this.contexts = contexts;
@@ -44,6 +49,18 @@ public final class Mmu {
    */
   public void listen(Listener next) {
     listener = next;
+  }
+
+  /** Starts an instruction that has failed in a window. */
+  public void beginFilling() {
+    fillsWindows = true;
+    hasFilled = false;
+  }
+
+  /** Returns whether the instruction will get further in the window next time. */
+  public boolean endFilling() {
+    fillsWindows = false;
+    return hasFilled;
   }
 
   /** Bytes from an address to the end of its page. */
@@ -89,10 +106,22 @@ public final class Mmu {
   private long physical(Context context, long address, Access type) {
     Fault.require(PageEntry.isCanonical(address));
     long physical = translate(context, address, type);
+    if (fillsWindows) {
+      fillWindow(context, address, type, physical < 0);
+    }
     if (physical < 0) {
       throw new Fault(Fault.PAGE, (int) ~physical, address);
     }
     return physical;
+  }
+
+  /** After a page fault, the window gets the page when the program goes on, without a signal. */
+  private void fillWindow(Context context, long address, Access type, boolean faults) {
+    if (faults && context.isUser()) {
+      context.awaitedAddress = address;
+      context.awaitedType = type;
+    }
+    hasFilled |= faults || contexts.windows.fill(context, address, type);
   }
 
   /**

@@ -17,7 +17,12 @@ final class PageWalker {
 
   private final Ram ram;
   private final Contexts contexts;
+
+  // Of the last walk: the addresses of its entries, and the bits that all have, with NO_EXECUTE
+  // inverted
   private final long[] path = new long[4];
+  private int levels;
+  private long rights;
 
   PageWalker(Ram ram, Contexts contexts) {
     this.ram = ram;
@@ -29,15 +34,54 @@ final class PageWalker {
    * @return the physical address, or the complement of a page fault's error code
    */
   long walk(Context context, long address, Access type) {
+    contexts.tables.makeRoom();
+    long physical = find(context, address, type);
+    if (physical >= 0) {
+      for (int level = 0; level < levels; level++) {
+        mark(path[level], marks(level, type));
+      }
+      contexts.tables.add(context, address, path, levels, type);
+    }
+    return physical;
+  }
+
+  /**
+   * As {@link #walk}, for a window. It also fails where a walk would set a bit, and for the
+   * kernel's accesses to a program, which last only until the next change of CR3.
+   */
+  long peek(Context context, long address, Access type) {
+    long physical = find(context, address, type);
+    if (physical < 0 || !context.isUser() && (rights & PageEntry.USER) != 0) {
+      return -1;
+    }
+    for (int level = 0; level < levels; level++) {
+      if ((~ram.read(path[level], 1) & marks(level, type)) != 0) {
+        return -1;
+      }
+    }
+    contexts.tables.add(context, address, path, levels, type);
+    return physical;
+  }
+
+  /** Of the last walk. */
+  boolean hasFoundLargePage() {
+    return levels < path.length;
+  }
+
+  private int marks(int level, Access type) {
+    return PageEntry.ACCESSED | (level == levels - 1 && type == Access.WRITE ? PageEntry.DIRTY : 0);
+  }
+
+  private long find(Context context, long address, Access type) {
     boolean tellsFetch = type == Access.FETCH && (contexts.rules & ~Bits.CR0_WP) != 0;
     int error =
         (type == Access.WRITE ? BY_WRITE : 0)
             | (context.isUser() ? BY_USER : 0)
             | (tellsFetch ? BY_FETCH : 0);
     long entry = context.rootAddress;
-    long rights = -1;
+    rights = -1;
     int shift = PageEntry.ROOT_SHIFT + PageEntry.LEVEL_BITS;
-    int levels = 0;
+    levels = 0;
     do {
       shift -= PageEntry.LEVEL_BITS;
       long at = PageEntry.target(entry) + (long) Long.BYTES * PageEntry.index(address, shift);
@@ -51,14 +95,9 @@ final class PageWalker {
       rights &= entry ^ PageEntry.NO_EXECUTE;
       path[levels++] = at;
     } while (!PageEntry.isLeaf(entry, shift));
-    if (!allows(rights, context.isUser(), type)) {
+    if (!allows(context.isUser(), type)) {
       return ~(error | WAS_PRESENT);
     }
-    for (int level = 0; level < levels; level++) {
-      boolean dirties = level == levels - 1 && type == Access.WRITE;
-      mark(path[level], PageEntry.ACCESSED | (dirties ? PageEntry.DIRTY : 0));
-    }
-    contexts.tables.add(context, address, path, levels, type);
     return PageEntry.physical(entry, shift, address);
   }
 
@@ -72,10 +111,7 @@ final class PageWalker {
     return isLarge ? reserved | (1L << shift) - 2 * Context.PAGE : reserved;
   }
 
-  /**
-   * @param rights the bits that all entries have, with NO_EXECUTE inverted
-   */
-  private boolean allows(long rights, boolean user, Access type) {
+  private boolean allows(boolean user, Access type) {
     boolean isUsers = (rights & PageEntry.USER) != 0;
     return (isUsers || !user)
         && switch (type) {

@@ -26,6 +26,9 @@ final class ShadowTable {
   /** By entry; null in the last level. */
   final ShadowTable[] children;
 
+  /** Stores to the table since a walk has ended in it. */
+  int stores;
+
   /** Number of the page of RAM. */
   int page;
 

@@ -11,6 +11,9 @@ final class ShadowTables {
   /** Each takes up to 2 KiB of the heap. So many map 32 GiB in small pages. */
   private static final int MAX_TABLES = 1 << 14;
 
+  /** More than Linux needs for one page fault. */
+  private static final int MAX_STORES = 20;
+
   private static final int UPPER_HALF = ShadowTable.ENTRIES / 2;
 
   private final Contexts contexts;
@@ -31,15 +34,19 @@ final class ShadowTables {
     return byPage[page] != null;
   }
 
+  /** Forgets all tables if there are too many. */
+  void makeRoom() {
+    if (tables > MAX_TABLES) {
+      contexts.forgetAll();
+    }
+  }
+
   /**
    * Remembers a walk.
    *
    * @param path physical addresses of the entries, from the root to the leaf
    */
   void add(Context context, long address, long[] path, int levels, Access type) {
-    if (tables > MAX_TABLES) {
-      contexts.all().forEach(this::forget);
-    }
     if (context.root == null) {
       context.root = link(new ShadowTable(context, null, 0, PageEntry.ROOT_SHIFT), path[0]);
     }
@@ -55,6 +62,7 @@ final class ShadowTables {
       index = PageEntry.index(address, table.shift);
     }
     table.used.set(index);
+    table.stores = 0;
     if (type == Access.FETCH) {
       table.executed = table.executed == null ? new BitSet(ShadowTable.ENTRIES) : table.executed;
       table.executed.set(index);
@@ -93,17 +101,27 @@ final class ShadowTables {
     int last = ((int) (physical + length - 1) & Context.PAGE - 1) / Long.BYTES;
     List<ShadowTable> shadows = new ArrayList<>();
     for (ShadowTable each = byPage[Contexts.page(physical)]; each != null; each = each.next) {
-      if (first != last || each.used.get(first)) {
+      each.stores++;
+      if (first != last || each.used.get(first) || isBeingEmptied(each)) {
         shadows.add(each);
       }
     }
     // A table may be its own descendant. Then forgetting one shadow empties and removes another.
     for (ShadowTable table : shadows) {
       if (!table.used.isEmpty()) {
-        forgetEntries(table, first, last);
+        boolean all = isBeingEmptied(table);
+        forgetEntries(table, all ? 0 : first, all ? ShadowTable.ENTRIES : last);
         removeIfUnused(table);
       }
     }
+  }
+
+  /** When a short process ends or forks, it is cheaper to forget a table than to see each store. */
+  private static boolean isBeingEmptied(ShadowTable table) {
+    return table.stores > MAX_STORES
+        && table.children == null
+        && table.context.isUser()
+        && !table.context.hasWindows();
   }
 
   /** The guest may use the page for data next, which must not be slow. */
@@ -114,6 +132,7 @@ final class ShadowTables {
     unlink(table);
     if (table.parent == null) {
       table.context.root = null;
+      contexts.windows.release(table.context);
     } else {
       int index = PageEntry.index(table.address, table.parent.shift);
       table.parent.children[index] = null;

@@ -1,8 +1,11 @@
 package vmft.engine.jit.memory;
 
 import static vmft.engine.jit.platform.X86Assembler.*;
+import static vmft.engine.jit.platform.X86Assembler.BELOW;
+import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
 
 import com.sun.jna.Native;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -45,43 +48,67 @@ final class FaultHandler {
 
   // Never freed, because another handler may pass its faults on to this one.
   private final NativeMemory code = NativeMemory.code(NAME, MAX_HANDLERS * 512);
-  private final NativeMemory starts = NativeMemory.data(4096);
   private final NativeMemory action = NativeMemory.data(4096);
 
   private final X86Assembler x = new X86Assembler(code.bytes());
-  private final long rangeBytes;
+
+  /** Faults at these addresses are ours. */
+  final Ranges places = new Ranges();
+
+  /** So are all faults of this code. A misaligned or non-canonical access reports no address. */
+  final Ranges accessors = new Ranges();
 
   /** Our handlers, by the one to which each passes faults on. */
   private final Map<Long, Long> handlers = new HashMap<>();
 
-  FaultHandler(long rangeBytes) {
-    this.rangeBytes = rangeBytes;
-    for (int i = 0; i < RANGES; i++) {
-      starts.bytes().putLong(Long.BYTES * i, FREE);
+  /** Ranges of addresses, in native memory: for each its start, and its length or 0. */
+  static final class Ranges {
+    private static final int ENTRY = 2 * Long.BYTES;
+
+    private final NativeMemory table = NativeMemory.data(4096);
+
+    /** Returns false if there are too many. */
+    synchronized boolean add(long start, long bytes) {
+      for (int at = 0; at < ENTRY * RANGES; at += ENTRY) {
+        if (table.bytes().getLong(at + Long.BYTES) == 0) {
+          table.bytes().putLong(at, start);
+          VarHandle.storeStoreFence();
+          table.bytes().putLong(at + Long.BYTES, bytes);
+          return true;
+        }
+      }
+      return false;
+    }
+
+    synchronized void remove(long start) {
+      int at = 0;
+      while (at < ENTRY * RANGES && table.bytes().getLong(at) != start) {
+        at += ENTRY;
+      }
+      Invariants.check(at < ENTRY * RANGES, "window: expected a known one, found start=%x", start);
+      table.bytes().putLong(at + Long.BYTES, 0);
+      VarHandle.storeStoreFence();
+      table.bytes().putLong(at, FREE);
+    }
+
+    /** Writes a search for the address in rcx. Returns the jump that is taken if it is found. */
+    private int search(X86Assembler x) {
+      x.load(R8, table.address());
+      x.memory(LEA, R9, R8, ENTRY * RANGES);
+      int again = x.position();
+      x.move(RAX, RCX);
+      x.memory(SUB, RAX, R8, 0);
+      x.memory(CMP, RAX, R8, Long.BYTES);
+      int found = x.jumpIf(BELOW);
+      x.immediate(ADD_I, R8, ENTRY);
+      x.registers(CMP, R8, R9);
+      x.jumpIf(NOT_EQUAL, again);
+      return found;
     }
   }
 
   /** Not the function sigaction: the JDK's libjsig replaces it, and would put the JVM first. */
   private static native long syscall(long number, long signal, long action, long old, long size);
-
-  /** Handles the faults in the range that starts here. Returns false if there are too many. */
-  boolean add(long start) {
-    return replace(FREE, start);
-  }
-
-  void remove(long start) {
-    Invariants.check(replace(start, FREE), "window: expected a known one, found start=%x", start);
-  }
-
-  private synchronized boolean replace(long old, long start) {
-    for (int at = 0; at < Long.BYTES * RANGES; at += Long.BYTES) {
-      if (starts.bytes().getLong(at) == old) {
-        starts.bytes().putLong(at, start);
-        return true;
-      }
-    }
-    return false;
-  }
 
   /**
    * Puts our handler before all others, which another library may have undone since the last call.
@@ -109,18 +136,13 @@ final class FaultHandler {
     int start = x.position();
     x.memoryImmediate(CMP_I, false, RSI, SIGNAL_CODE, 0);
     int sent = x.jumpIf(LESS_EQUAL);
-    x.load(RCX, rangeBytes);
-    x.load(R8, starts.address());
-    x.memory(LEA, R9, R8, Long.BYTES * RANGES);
-    int search = x.position();
-    x.registers(CMP, R8, R9);
-    int elsewhere = x.jumpIf(EQUAL);
-    x.memory(MOV, RAX, RSI, FAULT_ADDRESS);
-    x.memory(SUB, RAX, R8, 0);
-    x.immediate(ADD_I, R8, Long.BYTES);
-    x.registers(CMP, RAX, RCX);
-    x.jumpIf(ABOVE_EQUAL, search);
-
+    x.memory(MOV, RCX, RSI, FAULT_ADDRESS);
+    int inPlace = places.search(x);
+    x.memory(MOV, RCX, RDX, SAVED_RIP);
+    int byAccessor = accessors.search(x);
+    int elsewhere = x.jump();
+    x.bind(inPlace);
+    x.bind(byAccessor);
     x.memory(MOV, RCX, RDX, SAVED_RBP);
     x.memory(MOV, RAX, RDX, SAVED_RIP);
     x.memory(SUB, RAX, RCX, FaultExits.CODE_FIELD);

@@ -72,7 +72,7 @@ public class HostMmu {
   /** Returns whether faults in windows reach their handler. Generated code relies on it. */
   public static synchronized boolean handlesFaults() {
     try {
-      handler = handler == null ? new FaultHandler(PLACE_BYTES) : handler;
+      handler = handler == null ? new FaultHandler() : handler;
     } catch (EngineUnavailableException e) {
       return false;
     }
@@ -80,10 +80,20 @@ public class HostMmu {
     return nowhere != 0 && handler.takeLead();
   }
 
+  /**
+   * Lets each fault of some code continue at its exit, whatever its address. Returns what undoes
+   * that, or null if the host cannot do it.
+   */
+  public static synchronized Runnable handleFaultsOf(NativeMemory code) {
+    return handlesFaults() && handler.accessors.add(code.address(), code.bytes().capacity())
+        ? () -> handler.accessors.remove(code.address())
+        : null;
+  }
+
   /** Returns the start of a place, or 0. */
   private static synchronized long reserve() {
     long start = mmap(0, PLACE_BYTES, 0, RESERVED, -1, 0);
-    if (start != -1 && !handler.add(start)) {
+    if (start != -1 && !handler.places.add(start, PLACE_BYTES)) {
       munmap(start, PLACE_BYTES);
       return 0;
     }
@@ -220,7 +230,7 @@ public class HostMmu {
     void free() {
       if (!lost) {
         lost = true;
-        handler.remove(start);
+        handler.places.remove(start);
         munmap(start, PLACE_BYTES);
         start = nowhere;
         change(Use.NONE);

@@ -28,7 +28,8 @@ public final class Payoff {
   private boolean open;
 
   /**
-   * @param slices how long a program runs before it gets a window
+   * @param slices how long a program runs before it gets a window; 0 for one that opens at once,
+   *     and never runs into debt
    */
   public Payoff(int slices) {
     trial = (long) slices * SLICE;
@@ -39,7 +40,7 @@ public final class Payoff {
   }
 
   public void charge(int cost) {
-    balance -= cost;
+    balance -= trial == 0 ? 0 : cost;
   }
 
   /** Opens or closes. */

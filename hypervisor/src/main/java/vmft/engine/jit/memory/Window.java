@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import vmft.engine.jit.platform.NativeMemory;
 
 /**
  * A range of the host's addresses in which pages of RAM lie as the guest has mapped them. The
@@ -42,8 +43,11 @@ public final class Window {
   /** By start: the ends of ranges that {@link #settle} unmaps. */
   private final TreeMap<Long, Long> stale = new TreeMap<>();
 
-  /** By page of RAM: the {@link #number} of the page at which it may be writable. */
-  private final int[] writableAt;
+  /**
+   * By huge page of RAM, and by page in that: the {@link #number} of the page at which it may be
+   * writable. Null for a huge page that never was.
+   */
+  private final int[][] writableAt;
 
   // Of the runs
   private int mappings;
@@ -53,7 +57,7 @@ public final class Window {
     this.start = start;
     this.ram = ram;
     this.place = place;
-    writableAt = new int[(int) (ram.size / PAGE)];
+    writableAt = new int[(int) ((ram.size - 1) / NativeMemory.HUGE_PAGE) + 1][];
   }
 
   /** The host's address for the guest's address 0. Any change to the window may change it. */
@@ -104,13 +108,25 @@ public final class Window {
     if (done) {
       for (long address = start; mayWrite && address < end; address += PAGE) {
         int page = ram.page(physical + address - start);
-        boolean only = writableAt[page] == NOWHERE || writableAt[page] == number(address);
-        writableAt[page] = only ? number(address) : ANYWHERE;
+        boolean only = writableAt(page) == NOWHERE || writableAt(page) == number(address);
+        setWritableAt(page, only ? number(address) : ANYWHERE);
       }
     } else {
       clear(); // a failed call may have done a part
     }
     return done;
+  }
+
+  private int writableAt(int page) {
+    int[] part = writableAt[page / Ram.PAGES_OF_HUGE];
+    return part == null ? NOWHERE : part[page % Ram.PAGES_OF_HUGE];
+  }
+
+  private void setWritableAt(int page, int number) {
+    if (writableAt[page / Ram.PAGES_OF_HUGE] == null) {
+      writableAt[page / Ram.PAGES_OF_HUGE] = new int[Ram.PAGES_OF_HUGE];
+    }
+    writableAt[page / Ram.PAGES_OF_HUGE][page % Ram.PAGES_OF_HUGE] = number;
   }
 
   private HostMmu.Use use() {
@@ -171,12 +187,17 @@ public final class Window {
     return (holeBefore ? 1 : 0) + (holeBehind ? 1 : 0);
   }
 
-  /** Takes effect with {@link #settle}, because guests unmap ranges page by page. */
-  public void unmap(long start, long size) {
+  /**
+   * Takes effect with {@link #settle}, because guests unmap ranges page by page. Returns whether
+   * the window has a part of the range.
+   */
+  public boolean unmap(long start, long size) {
     Run last = before(start + size);
-    if (last != null && last.end > start) {
+    boolean overlaps = last != null && last.end > start;
+    if (overlaps) {
       stale.merge(start, start + size, Math::max);
     }
+    return overlaps;
   }
 
   /** Has to come before generated code uses the window, and before it is filled. */
@@ -203,12 +224,12 @@ public final class Window {
 
   /** Makes stores to a page of RAM fault from now on. */
   public void protect(long physical) {
-    int number = writableAt[ram.page(physical)];
+    int number = writableAt(ram.page(physical));
     if (number == NOWHERE) {
       return;
     }
     settle();
-    writableAt[ram.page(physical)] = NOWHERE;
+    setWritableAt(ram.page(physical), NOWHERE);
     Run only = number == ANYWHERE ? null : before(this.start + (long) number * PAGE);
     List<Run> pages = new ArrayList<>();
     for (Run run : only == null ? runs.values() : List.of(only)) {

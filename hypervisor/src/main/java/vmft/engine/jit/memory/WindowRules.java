@@ -12,9 +12,13 @@ public final class WindowRules {
   /** In the map of a process that has used windows. */
   public static final String MARK = FaultHandler.NAME;
 
+  /** What Debian 13 allows a process. */
+  private static final int MANY_MAPPINGS = 1 << 20;
+
   private static volatile String turnedOffBecauseOf;
 
   private static volatile boolean sharesProcess = true;
+  private static volatile boolean lacksMappings;
 
   private WindowRules() {}
 
@@ -52,6 +56,31 @@ public final class WindowRules {
       return Optional.of("the host's processor or kernel");
     }
     return HostLimits.HERE.againstWindows().or(() -> Optional.ofNullable(turnedOffBecauseOf));
+  }
+
+  /** One program has used up the budget of mappings. */
+  static void lackMappings() {
+    lacksMappings = true;
+  }
+
+  /** One line for the operator if a program has lost its windows to the limit of mappings. */
+  public static Optional<String> shortage() {
+    return lacksMappings
+        ? Optional.of("a program in the guest runs slower, because " + mappingsAdvice())
+        : Optional.empty();
+  }
+
+  /** The same in advance, if the limit is lower than usual. */
+  public static Optional<String> lowLimit() {
+    return HostLimits.HERE.mappings() < MANY_MAPPINGS
+        ? Optional.of("programs with a large heap may run slower, because " + mappingsAdvice())
+        : Optional.empty();
+  }
+
+  private static String mappingsAdvice() {
+    long allowed = HostLimits.HERE.mappings();
+    return "vm.max_map_count is %d; as root, run 'sysctl -w vm.max_map_count=%d'"
+        .formatted(allowed, Math.max(MANY_MAPPINGS, 2 * allowed));
   }
 
   /** The {@link #ban}, or what a try finds. That installs the handler of SIGSEGV. */

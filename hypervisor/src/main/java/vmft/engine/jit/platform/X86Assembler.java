@@ -31,6 +31,7 @@ public final class X86Assembler {
   public static final int ADD = 0x03;
   public static final int OR = 0x0b;
   public static final int AND = 0x23;
+  public static final int SBB = 0x1b;
   public static final int SUB = 0x2b;
   public static final int XOR = 0x33;
   public static final int CMP = 0x3b;

@@ -1,68 +1,23 @@
 package vmft.riscv64.jit.memory;
 
-import java.util.ArrayList;
-import java.util.List;
-import vmft.engine.jit.memory.HostMmu;
 import vmft.engine.jit.memory.Payoff;
-import vmft.engine.jit.memory.Ram;
 import vmft.engine.jit.memory.Window;
+import vmft.engine.jit.memory.WindowPool;
 
 /** The {@link Window}s of one hart, by the address spaces of {@link Translations}. */
 public final class Windows {
-  /** What the harts of a machine share. */
-  public static final class Shared {
-    /** In multiples of the trial: about 4 billion instructions, in which a backup can join. */
-    private static final int PAUSE = 64;
-
-    private final Ram ram;
-    private final HostMmu mmu;
-    private final int trial;
-    private final List<Window> all = new ArrayList<>();
-    private int pausedSlices;
-
-    /**
-     * @param trial see {@link Payoff}
-     */
-    public Shared(Ram ram, HostMmu mmu, int trial) {
-      this.ram = ram;
-      this.mmu = mmu;
-      this.trial = trial;
-    }
-
-    public boolean areInUse() {
-      return pausedSlices == 0 && !all.isEmpty();
-    }
-
-    /** No window is used for a while. Each hart has to select its address space again. */
-    public void pause() {
-      pausedSlices = PAUSE * trial;
-    }
-
-    /** Empties the other windows if the budget is used up. Ended programs may hold most of it. */
-    public void makeRoomFor(Window needy) {
-      if (!mmu.hasRoom()) {
-        all.stream().filter(it -> !it.equals(needy)).forEach(Window::clear);
-      }
-    }
-
-    /** Nothing may use the windows afterwards. */
-    public void free() {
-      all.forEach(Window::free);
-    }
-  }
-
-  public final Shared shared;
+  public final WindowPool shared;
 
   private final Window[] windows = new Window[Translations.GLOBAL + 1];
   private final Payoff[] payoffs = new Payoff[windows.length];
 
-  public Windows(Shared shared) {
+  public Windows(WindowPool shared) {
     this.shared = shared;
   }
 
   /** The window that the code of this address space uses at present, or null. */
   Window of(int space) {
-    boolean used = windows[space] != null && payoffs[space].isOpen() && shared.pausedSlices == 0;
+    boolean used = windows[space] != null && payoffs[space].isOpen() && !shared.isPaused();
     return used ? windows[space] : null;
   }
 
@@ -72,15 +27,12 @@ public final class Windows {
 
   /** A slice has ended in this address space, which could use a window of this form. */
   void sliceEnded(int space, Form form) {
-    if (shared.pausedSlices > 0) {
-      if (--shared.pausedSlices == 0) {
-        shared.all.forEach(Window::clear);
-        shared.pausedSlices = HostMmu.handlesFaults() ? 0 : Integer.MAX_VALUE;
-      }
+    if (shared.isPaused()) {
+      shared.waited();
       return;
     }
     if (payoffs[space] == null) {
-      payoffs[space] = new Payoff(shared.trial);
+      payoffs[space] = shared.newPayoff();
     }
     if (windows[space] != null && windows[space].isLost()) {
       remove(space);
@@ -88,12 +40,9 @@ public final class Windows {
     }
     payoffs[space].sliceEnded();
     if (payoffs[space].isOpen() && windows[space] == null) {
-      HostMmu.Place place = shared.mmu.place();
-      if (place == null) {
+      windows[space] = shared.open(form.start());
+      if (windows[space] == null) {
         payoffs[space].close();
-      } else {
-        windows[space] = new Window(form.start(), shared.ram, place);
-        shared.all.add(windows[space]);
       }
     }
   }
@@ -117,8 +66,7 @@ public final class Windows {
   }
 
   private void remove(int space) {
-    windows[space].free();
-    shared.all.remove(windows[space]);
+    shared.close(windows[space]);
     windows[space] = null;
   }
 

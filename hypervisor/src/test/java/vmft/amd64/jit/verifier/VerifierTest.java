@@ -1,10 +1,11 @@
-package vmft.fuzz.amd64;
+package vmft.amd64.jit.verifier;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.HexFormat;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,20 +18,32 @@ class VerifierTest {
   private static final String CHECK =
       "c4e37bf0c608 25f0ff0700 482bb405%08x 4881fef80f0000 0f8700000000 4803b405%08x";
 
+  /** rorx rsi,rbx,32; movzx esi,si; mov rsi,[rbp+rsi*8+deltas]; 17 bytes */
+  private static final String LOOK_UP =
+      HexFormat.of().formatHex(assemble("c4e3fbf0f320 0fb7f6 488bb4f5%08x", Context.DELTAS));
+
   private final ByteBuffer code = ByteBuffer.allocate(4096).order(ByteOrder.LITTLE_ENDIAN);
   private final Verifier verifier = new Verifier();
+  private boolean usesWindows;
+
+  /** Bytes from hexadecimal digits, with a little-endian word for each {@code %08x}. */
+  private static byte[] assemble(String digits, int... words) {
+    Object[] reversed = IntStream.of(words).map(Integer::reverseBytes).boxed().toArray();
+    return HexFormat.of().parseHex(digits.formatted(reversed).replace(" ", ""));
+  }
 
   private static String check(int tlb) {
-    return HexFormat.of().formatHex(Image.assemble(CHECK, tlb, tlb + Long.BYTES));
+    return HexFormat.of().formatHex(assemble(CHECK, tlb, tlb + Long.BYTES));
   }
 
   /** Writes a piece that ends with a return. READ and WRITE check eight bytes in their TLB. */
   private void write(String digits) {
-    code.put(0, Image.assemble("cc c3"));
-    verifier.written(code, 0, 2);
+    code.put(0, assemble("cc c3"));
+    verifier.written(code, 0, 2, false);
     byte[] bytes =
-        Image.assemble(
+        assemble(
             digits
+                    .replace("LOOK_UP", LOOK_UP)
                     .replace("READ", check(Context.READ_TLB))
                     .replace("WRITE", check(Context.WRITE_TLB))
                 + "c3");
@@ -40,7 +53,7 @@ class VerifierTest {
         code.putInt(at + 2, 1 - (at + 6));
       }
     }
-    verifier.written(code, START, START + bytes.length);
+    verifier.written(code, START, START + bytes.length, usesWindows);
   }
 
   private void verify(String digits) {
@@ -106,6 +119,57 @@ class VerifierTest {
     assertThatThrownBy(() -> verify(digits))
         .isInstanceOf(Verifier.Rejection.class)
         .hasMessageEndingWith(reason);
+  }
+
+  /** {@code mov rax} with a constant announces the exit for the access at that position. */
+  @ParameterizedTest
+  @CsvSource({
+    "load, LOOK_UP 488b4c3308 48b82100000000000000",
+    "pointer, LOOK_UP 488d341e 488b4e08 48b82500000000000000",
+    "push, 49894af8 4d8d52f8 48b81000000000000000",
+    "the guest's stack pointer, 488b4550 4a8d0410",
+    "another stack, 4c8bd1 e8e9ffffff"
+  })
+  void acceptsConfinedAccessesToWindows(String what, String digits) {
+    usesWindows = true;
+    verify(digits);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "no exit, LOOK_UP 488b4c3308, has no exit for a fault",
+    "delta of another register, LOOK_UP 488b4c3108, has an unconfined operand",
+    "change after the look-up, LOOK_UP 4883c308 488b4c3308, has an unconfined operand",
+    "scaled delta, LOOK_UP 488b4c7308, has an unconfined operand",
+    "index without a bound, c4e3fbf0f320 488bb4f500101000, has an unconfined operand",
+    "far displacement, LOOK_UP 488b8c3300000040, reaches beyond the guard",
+    "exchange, LOOK_UP 48870c33, must not use a window",
+    "bit in any place, LOOK_UP 480fab0c33, must not use a window",
+    "the delta as a value, LOOK_UP 4889f1, shows an address of the host",
+    "the stack pointer as a value, 4c89d1, shows an address of the host",
+    "its offset as a value, 488b4550, uses no permitted field",
+    "long step of the stack, 4d8d9200001000, shows an address of the host",
+    "another stack without a look-up, 4c8bd1, moves the stack pointer anywhere",
+    "number as a pointer, 48894d58, uses no permitted field",
+    "jump past a look-up, 7411 LOOK_UP 488b4c3308 48b82300000000000000, bypasses a check"
+  })
+  void rejectsPlantedAccessesToWindows(String what, String digits, String reason) {
+    usesWindows = true;
+    assertThatThrownBy(() -> verify(digits))
+        .isInstanceOf(Verifier.Rejection.class)
+        .hasMessageEndingWith(reason);
+  }
+
+  @Test
+  void rejectsAccessToAWindowInCodeForTheTlb() {
+    assertThatThrownBy(() -> verify("49894af8")).hasMessageEndingWith("has an unconfined operand");
+  }
+
+  @Test
+  void rejectsCodeThatChangesLater() {
+    write("4889c8");
+    code.put(START + 2, (byte) 0xc5);
+    assertThatThrownBy(() -> verifier.clearing(code)).hasMessageEndingWith("has changed");
   }
 
   @Test

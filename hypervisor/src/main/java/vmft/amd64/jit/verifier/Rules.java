@@ -1,4 +1,4 @@
-package vmft.fuzz.amd64;
+package vmft.amd64.jit.verifier;
 
 import static com.github.icedland.iced.x86.Register.EAX;
 import static com.github.icedland.iced.x86.Register.EDX;
@@ -46,11 +46,11 @@ final class Rules {
           """
           ADC ADCX ADD ADOX AND ANDN BEXTR BLSI BLSMSK BLSR BSF BSR BSWAP BT[CRS]? BZHI CBW CDQE?
           CLC CMC CMP CMPXCHG(8B|16B)? CQO CRC32 CWDE? DEC I?DIV I?MUL INC LAHF LEA LZCNT MOV MOVBE
-          MOVSXD? MOVZX MULX NEG NOT OR PDEP PEXT POPCNT R[CO][LR] RORX SAHF S[AH][LR]X? SBB SH[LR]D
+          MOVSXD? MOVZX MULX NEG NOP NOT OR PDEP PEXT POPCNT R[CO][LR] RORX SAHF S[AH][LR]X? SBB SH[LR]D
           STC SUB TEST TZCNT XADD XCHG XOR (CMOV|SET)(N?[OEPS]|[ABGL]E?)
           """);
 
-  private static final BitSet JUMPS =
+  static final BitSet JUMPS =
       Iced.named(
           Code.class, "J(N?[OEPS]|[ABGL]E?|MP)_REL(8|32)_64 CALL_REL32_64 (JMP|CALL)_RM64 RETNQ");
 
@@ -66,7 +66,7 @@ final class Rules {
           "V?LDMXCSR FLDCW FLDENV FNSTENV V?(RCP|RSQRT)[PS]S PREFETCH.* VP?GATHER.* V?MASKMOV(Q|DQU)");
 
   private static final BitSet X87 = Iced.named(Mnemonic.class, "F.* EMMS");
-  private static final BitSet BIT_TESTS = Iced.named(Mnemonic.class, "BT[CRS]?");
+  static final BitSet BIT_TESTS = Iced.named(Mnemonic.class, "BT[CRS]?");
   private static final BitSet ANY_ALIGNMENT =
       Iced.named(Mnemonic.class, "MOVUP[SD] MOVDQU LDDQU PCMP.STR.*");
   private static final BitSet ALIGNED =
@@ -88,13 +88,12 @@ final class Rules {
           new Field(Context.SHIFT_COUNT, 1, true),
           new Field(Context.EXIT, Integer.BYTES, true),
           new Field(Context.OTHER_FLAGS, Long.BYTES, true),
-          new Field(Context.FS_BASE, Long.BYTES, false),
+          new Field(Context.FS_BASE, Long.BYTES, true),
           new Field(Context.GS_BASE, Long.BYTES, true),
           new Field(Context.KERNEL_GS_BASE, Long.BYTES, true),
           new Field(Context.TEMPORARY, Long.BYTES, true),
           new Field(Context.OPERAND, 32, true),
-          new Field(Context.X87_IMAGE, X87_IMAGE_BYTES, true),
-          new Field(CODE_PAGES, Context.JUMPS - CODE_PAGES, false));
+          new Field(Context.X87_IMAGE, X87_IMAGE_BYTES, true));
 
   /** A number is at most {@code max}, because of the instruction with the index {@code since}. */
   private record Bound(long max, int since) {}
@@ -103,7 +102,11 @@ final class Rules {
   private record Pointer(long bytes, boolean isWritable, int alignment, int since) {}
 
   private final List<Instruction> code;
-  private final BitSet guarded;
+  private final Verifier.Marks marks;
+
+  /** Null unless the code uses windows. */
+  private final PointerRules window;
+
   private final InstructionInfoFactory infos;
 
   private int index;
@@ -115,53 +118,62 @@ final class Rules {
   private Pointer rsi;
   private int x87Since = -1;
 
-  /**
-   * @param guarded gets the positions of guarded instructions
-   */
-  Rules(List<Instruction> code, BitSet guarded, InstructionInfoFactory infos) {
+  Rules(
+      List<Instruction> code,
+      Verifier.Marks marks,
+      boolean usesWindows,
+      int stubsEnd,
+      InstructionInfoFactory infos) {
     this.code = code;
-    this.guarded = guarded;
+    this.marks = marks;
+    window = usesWindows ? new PointerRules(this, marks, stubsEnd) : null;
     this.infos = infos;
   }
 
-  /**
-   * @param isContinued whether another piece follows directly
-   */
-  void check(boolean isContinued) {
+  void check() {
     for (index = 0; index < code.size(); index++) {
       now = code.get(index);
       InstructionInfo info = infos.getInfo(now);
       checkListed();
       checkRegisters(info);
       for (UsedMemory memory : info.getUsedMemory()) {
-        checkAccess(memory);
+        if (window == null || !window.allows(memory)) {
+          checkAccess(memory);
+        }
+      }
+      if (window != null) {
+        window.checkAndLearn(info);
       }
       checkDivision();
       checkX87();
       learn(info);
     }
-    require(
-        isContinued || now.getMnemonic() == Mnemonic.JMP || now.getCode() == Code.RETNQ,
-        "runs off the end");
+    require(now.getMnemonic() == Mnemonic.JMP || now.getCode() == Code.RETNQ, "runs off the end");
   }
 
-  private void require(boolean holds, String otherwise) {
+  int index() {
+    return index;
+  }
+
+  void require(boolean holds, String otherwise) {
     if (!holds) {
       throw new Verifier.Rejection(now, otherwise);
     }
   }
 
-  private void relyOn(int since) {
-    guarded.set((int) code.get(since).getIP() + 1, (int) now.getIP() + 1);
+  void relyOn(int since) {
+    marks.guarded.set((int) code.get(since).getIP() + 1, (int) now.getIP() + 1);
   }
 
   /** The instruction so many places before the present one; an invalid one if there is none. */
-  private Instruction back(int places) {
-    return places > index ? new Instruction() : code.get(index - places);
+  Instruction back(int places) {
+    return places > index || index - places >= code.size()
+        ? new Instruction()
+        : code.get(index - places);
   }
 
   /** Whether an instruction has this mnemonic, and starts with these register operands. */
-  private static boolean is(Instruction i, int mnemonic, int... registers) {
+  static boolean is(Instruction i, int mnemonic, int... registers) {
     boolean matches = i.getMnemonic() == mnemonic;
     for (int k = 0; matches && k < registers.length; k++) {
       matches &= i.getOpKind(k) == OpKind.REGISTER && i.getOpRegister(k) == registers[k];
@@ -170,20 +182,20 @@ final class Rules {
   }
 
   /** The last operand if it is a constant, or else -1. */
-  private static long constant(Instruction i) {
+  static long constant(Instruction i) {
     int last = Math.max(0, i.getOpCount() - 1);
     int kind = i.getOpKind(last);
     return kind >= OpKind.IMMEDIATE8 && kind <= OpKind.IMMEDIATE32TO64 ? i.getImmediate(last) : -1;
   }
 
-  private static boolean addresses(Instruction i, int base, int index, long displacement) {
+  static boolean addresses(Instruction i, int base, int index, long displacement) {
     return i.getMemoryBase() == base
         && i.getMemoryIndex() == index
         && i.getMemoryIndexScale() == 1
         && i.getMemoryDisplacement64() == displacement;
   }
 
-  private static boolean writes(int access) {
+  static boolean writes(int access) {
     return access >= OpAccess.WRITE && access <= OpAccess.READ_COND_WRITE;
   }
 
@@ -193,6 +205,9 @@ final class Rules {
     boolean hasFeatures = true;
     for (int feature : now.getCpuidFeatures()) {
       hasFeatures &= FEATURES.get(feature);
+    }
+    if (window != null && window.prefetches()) {
+      return;
     }
     require(
         (GENERAL.get(now.getMnemonic()) || JUMPS.get(now.getCode()) || hasFeatures)
@@ -237,7 +252,7 @@ final class Rules {
   }
 
   /** Whether the instruction reads a register other than as the address of an access. */
-  private boolean isValue(int register, InstructionInfo info) {
+  boolean isValue(int register, InstructionInfo info) {
     boolean reads =
         now.getMnemonic() == Mnemonic.LEA
             && (Register.getFullRegister(now.getMemoryBase()) == register
@@ -282,8 +297,9 @@ final class Rules {
       require(!isAligned || rsi.alignment >= size, "may be misaligned");
       relyOn(rsi.since);
     } else if (base == RAX) {
+      boolean readsState = is(now, Mnemonic.MOV, RAX) && at >= 0 && at + size <= Cpu.VECTORS;
       require(
-          is(now, Mnemonic.CMP) && at == Cpu.PENDING && loadsCpu(back(1)),
+          (readsState || is(now, Mnemonic.CMP) && at == Cpu.PENDING) && loadsCpu(back(1)),
           "has an unconfined operand");
       relyOn(index - 1);
     } else {
@@ -307,12 +323,29 @@ final class Rules {
   }
 
   private static boolean isField(long at, int size, boolean stores) {
+    if (isOfCodePage(at, 0)) {
+      return !stores && size == Long.BYTES;
+    }
     for (Field field : FIELDS) {
       if (at >= field.start && at + size <= field.start + field.bytes) {
         return field.isWritable || !stores;
       }
     }
     return false;
+  }
+
+  /** Whether a field lies at an offset in the entry of a code page. */
+  static boolean isOfCodePage(long at, int offset) {
+    return at >= CODE_PAGES
+        && at < Context.JUMPS
+        && (at - CODE_PAGES) % Context.CODE_PAGE_BYTES == offset;
+  }
+
+  /** A link to another page changes which one that is. */
+  static boolean comparesWithCodePage(Instruction i) {
+    return i.getCode() == Code.CMP_R64_RM64
+        && addresses(i, RBP, NONE, i.getMemoryDisplacement64())
+        && isOfCodePage(i.getMemoryDisplacement64(), 0);
   }
 
   private static boolean loadsCpu(Instruction i) {

@@ -1,4 +1,4 @@
-package vmft.fuzz.amd64;
+package vmft.amd64.jit.verifier;
 
 import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.Register;
@@ -13,11 +13,11 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /** Shorthands for the library iced. */
-final class Iced {
+public final class Iced {
   private Iced() {}
 
   /** The values of the constants whose names match a pattern. Spaces separate alternatives. */
-  static BitSet named(Class<?> constants, String patterns) {
+  public static BitSet named(Class<?> constants, String patterns) {
     Pattern pattern = Pattern.compile(patterns.strip().replaceAll("\\s+", "|"));
     BitSet values = new BitSet();
     try {
@@ -32,27 +32,27 @@ final class Iced {
     return values;
   }
 
-  static Decoder decoder(byte[] bytes, long address, int options) {
+  public static Decoder decoder(byte[] bytes, long address, int options) {
     Decoder decoder = new Decoder(64, new ByteArrayCodeReader(bytes), options);
     decoder.setIP(address);
     return decoder;
   }
 
-  static String text(Instruction instruction) {
+  public static String text(Instruction instruction) {
     StringOutput text = new StringOutput();
     new IntelFormatter().format(instruction, text);
     return text.toString();
   }
 
   /** A line with the address, the bytes and the text of the first instruction in some bytes. */
-  static String line(byte[] bytes, long address) {
+  public static String line(byte[] bytes, long address) {
     Instruction first = decoder(bytes, address, DecoderOptions.NO_INVALID_CHECK).decode();
     return "%x  %-22s %s"
         .formatted(address, HexFormat.of().formatHex(bytes, 0, first.getLength()), text(first));
   }
 
   /** The number of a general register, as in {@link vmft.amd64.Reg}. */
-  static int number(int register) {
+  public static int number(int register) {
     return Register.getFullRegister(register) - Register.RAX;
   }
 }

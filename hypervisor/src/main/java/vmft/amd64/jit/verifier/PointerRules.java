@@ -1,0 +1,210 @@
+package vmft.amd64.jit.verifier;
+
+import static com.github.icedland.iced.x86.Register.ESI;
+import static com.github.icedland.iced.x86.Register.NONE;
+import static com.github.icedland.iced.x86.Register.R10;
+import static com.github.icedland.iced.x86.Register.RAX;
+import static com.github.icedland.iced.x86.Register.RBP;
+import static com.github.icedland.iced.x86.Register.RSI;
+import static com.github.icedland.iced.x86.Register.SI;
+import static vmft.amd64.jit.verifier.Rules.addresses;
+import static vmft.amd64.jit.verifier.Rules.is;
+
+import com.github.icedland.iced.x86.Code;
+import com.github.icedland.iced.x86.FlowControl;
+import com.github.icedland.iced.x86.Instruction;
+import com.github.icedland.iced.x86.Mnemonic;
+import com.github.icedland.iced.x86.OpKind;
+import com.github.icedland.iced.x86.Register;
+import com.github.icedland.iced.x86.info.InstructionInfo;
+import com.github.icedland.iced.x86.info.UsedMemory;
+import com.github.icedland.iced.x86.info.UsedRegister;
+import java.util.BitSet;
+import vmft.amd64.jit.memory.Context;
+
+/**
+ * The further {@link Rules} for code that uses windows. A pointer is an address of the guest plus
+ * its own delta. r10 always holds one, and so do some fields of the context. An access has to stay
+ * near a pointer, and needs an exit in case it faults.
+ */
+final class PointerRules {
+  private static final BitSet NOT_IN_WINDOWS =
+      Iced.named(Mnemonic.class, "XCHG VP?MASKMOV.* VCVTPS2PH");
+
+  private final Rules rules;
+  private final Verifier.Marks marks;
+  private final int stubsEnd;
+
+  /** The register whose delta rsi has, or NONE. */
+  private int deltaOf = NONE;
+
+  private boolean isPointer;
+
+  /** Whether rsi has either, or had it before that register changed. */
+  private boolean isSecret;
+
+  /** The index of the instruction on which those rest. */
+  private int since;
+
+  PointerRules(Rules rules, Verifier.Marks marks, int stubsEnd) {
+    this.rules = rules;
+    this.marks = marks;
+    this.stubsEnd = stubsEnd;
+  }
+
+  private Instruction now() {
+    return rules.back(0);
+  }
+
+  /** Returns false for an access that is none of this class's business. */
+  boolean allows(UsedMemory memory) {
+    if (memory.getBase() == RBP) {
+      if (storesPointer()) {
+        rules.relyOn(since);
+      }
+      return looksUp() || loadsPointer() || storesPointer() || startsToReadStackPointer(0);
+    }
+    boolean onStack = memory.getBase() == R10 && memory.getIndex() == NONE;
+    boolean byRsi = isPointer && memory.getBase() == RSI && memory.getIndex() == NONE;
+    if (!onStack && !byRsi && !isSumWithDelta()) {
+      return false;
+    }
+    rules.require(Math.abs(memory.getDisplacement()) <= Context.REACH, "reaches beyond the guard");
+    int mnemonic = now().getMnemonic();
+    rules.require(
+        !NOT_IN_WINDOWS.get(mnemonic)
+            && !Rules.JUMPS.get(now().getCode())
+            && !(Rules.BIT_TESTS.get(mnemonic) && now().getOp1Kind() == OpKind.REGISTER),
+        "must not use a window");
+    marks.accesses.set((int) now().getIP());
+    if (!onStack) {
+      rules.relyOn(since);
+    }
+    return true;
+  }
+
+  /** Whether it is a hint for an address near a pointer. */
+  boolean prefetches() {
+    long displacement = now().getMemoryDisplacement64();
+    boolean isConfined =
+        now().getMnemonic() == Mnemonic.PREFETCHT0
+            && !now().hasSegmentPrefix()
+            && Math.abs(displacement) <= Context.REACH
+            && (isSumWithDelta() || isPointer && addresses(now(), RSI, NONE, displacement));
+    if (isConfined) {
+      rules.relyOn(since);
+    }
+    return isConfined;
+  }
+
+  private boolean isSumWithDelta() {
+    long displacement = now().getMemoryDisplacement64();
+    return deltaOf != NONE
+        && (addresses(now(), deltaOf, RSI, displacement)
+            || addresses(now(), RSI, deltaOf, displacement));
+  }
+
+  private boolean looksUp() {
+    return is(rules.back(2), Mnemonic.RORX, RSI)
+        && rules.back(2).getOp1Kind() == OpKind.REGISTER
+        && rules.back(2).getOp1Register() != RSI
+        && Rules.constant(rules.back(2)) == Context.REGION_SHIFT
+        && is(rules.back(1), Mnemonic.MOVZX, ESI, SI)
+        && is(now(), Mnemonic.MOV, RSI)
+        && now().getMemoryBase() == RBP
+        && now().getMemoryIndex() == RSI
+        && now().getMemoryIndexScale() == Long.BYTES
+        && now().getMemoryDisplacement64() == Context.DELTAS;
+  }
+
+  private boolean namesPointerField() {
+    long at = now().getMemoryDisplacement64();
+    return addresses(now(), RBP, NONE, at)
+        && at % Long.BYTES == 0
+        && (at == Context.FS_POINTER
+            || at == Context.GS_POINTER
+            || at >= Context.POINTERS && at < Context.POINTERS + 16 * Long.BYTES
+            || Rules.isOfCodePage(at, Long.BYTES));
+  }
+
+  private boolean loadsPointer() {
+    return is(now(), Mnemonic.MOV, RSI) && namesPointerField();
+  }
+
+  private boolean storesPointer() {
+    return isPointer
+        && now().getCode() == Code.MOV_RM64_R64
+        && now().getOp1Register() == RSI
+        && namesPointerField();
+  }
+
+  /** Whether the instruction so many places back, and the next one, compute the guest's rsp. */
+  private boolean startsToReadStackPointer(int back) {
+    Instruction first = rules.back(back);
+    Instruction second = rules.back(back - 1);
+    return first.getCode() == Code.MOV_R64_RM64
+        && addresses(first, RBP, NONE, Context.STACK_OFFSET)
+        && is(second, Mnemonic.LEA, first.getOp0Register())
+        && addresses(second, first.getOp0Register(), R10, 0);
+  }
+
+  /** Checks how the present instruction uses registers, and updates what is known. */
+  void checkAndLearn(InstructionInfo info) {
+    boolean adds =
+        is(now(), Mnemonic.LEA, RSI) && isSumWithDelta() && now().getMemoryDisplacement64() == 0;
+    boolean steps =
+        is(now(), Mnemonic.LEA, R10)
+            && addresses(now(), R10, NONE, now().getMemoryDisplacement64())
+            && Math.abs(now().getMemoryDisplacement64()) <= Context.STACK_STEP;
+    Instruction next = rules.back(-1);
+    boolean setsStack =
+        is(now(), Mnemonic.MOV, R10) && next.isCallNear() && next.getNearBranch64() < stubsEnd;
+    if (startsToReadStackPointer(1)) {
+      rules.relyOn(rules.index() - 1);
+    }
+    rules.require(
+        (!isSecret || adds || storesPointer() || !rules.isValue(RSI, info))
+            && (steps || startsToReadStackPointer(1) || !rules.isValue(R10, info)),
+        "shows an address of the host");
+    for (UsedRegister used : info.getUsedRegisters()) {
+      int written =
+          Rules.writes(used.getAccess()) ? Register.getFullRegister(used.getRegister()) : NONE;
+      rules.require(written != R10 || steps || setsStack, "moves the stack pointer anywhere");
+      deltaOf = written == deltaOf ? NONE : deltaOf;
+      if (written == RSI) {
+        forgetRsi();
+      }
+    }
+    learn(adds);
+  }
+
+  private void forgetRsi() {
+    deltaOf = NONE;
+    isPointer = false;
+    isSecret = false;
+  }
+
+  private void learn(boolean adds) {
+    if (Rules.JUMPS.get(now().getCode())
+        && now().getFlowControl() != FlowControl.CONDITIONAL_BRANCH) {
+      forgetRsi();
+    } else if (looksUp()) {
+      deltaOf = rules.back(2).getOp1Register();
+      since = rules.index() - 2;
+    } else if (loadsPointer() || adds) {
+      isPointer = true;
+      since = adds ? since : rules.index();
+    } else if (is(now(), Mnemonic.MOV, RAX) && now().getOp1Kind() == OpKind.IMMEDIATE64) {
+      noteExit((int) now().getImmediate64());
+    }
+    isSecret |= isPointer || deltaOf != NONE;
+  }
+
+  /** {@code FaultExits} has the place of an access right before its exit. */
+  private void noteExit(int access) {
+
+    if (access >= 0 && access < now().getIP()) {
+      marks.caught.set(access);
+    }
+  }
+}

@@ -1,0 +1,2 @@
+/** Checks generated code, in tests and fuzzers. It shares no code with the generator. */
+package vmft.amd64.jit.verifier;
