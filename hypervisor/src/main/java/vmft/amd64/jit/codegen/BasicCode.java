@@ -142,6 +142,39 @@ final class BasicCode {
     e.storeGuest(RSP, RSI);
   }
 
+  /** Whether it pushes or pops a register other than the stack pointer. */
+  static boolean savesOrRestores(Op op) {
+    int code = op.instruction.getCode();
+    return (code == Code.PUSH_R64 || code == Code.POP_R64)
+        && op.instruction.getOp0Register() != Register.RSP;
+  }
+
+  /**
+   * Writes such an instruction for a window.
+   *
+   * @param isLast whether it ends a run of them, so that the stack pointer has to follow
+   */
+  void saveOrRestore(Op op, boolean isLast) {
+    int guest = Emitter.number(op.instruction.getOp0Register());
+    if (op.mnemonic == Mnemonic.PUSH) {
+      block.access(
+          STORE,
+          true,
+          e.valueOf(guest, RAX),
+          new Address(Emitter.STACK, block.stackDebt - Long.BYTES));
+      block.stackDebt -= Long.BYTES;
+    } else {
+      block.access(MOV, true, destination(guest), new Address(Emitter.STACK, block.stackDebt));
+      e.storeGuest(guest, destination(guest));
+      memory.changed(1 << guest);
+      block.stackDebt += Long.BYTES;
+    }
+    if (isLast) {
+      e.add(Emitter.STACK, block.stackDebt);
+      block.stackDebt = 0;
+    }
+  }
+
   /** Whether it adds so little to rsp that a pointer into a window needs no new delta. */
   static boolean stepsStack(Op op) {
     Instruction i = op.instruction;

@@ -38,6 +38,9 @@ final class BlockWriter {
   /** Instructions that have retired at this place, but that the code has not subtracted yet. */
   int uncounted;
 
+  /** Bytes that a run of pushes or pops has not added to the stack pointer yet. */
+  int stackDebt;
+
   /** Where the present instruction starts over, with saved flags. */
   private int retry;
 
@@ -94,7 +97,7 @@ final class BlockWriter {
    */
   void mayFault(int lent) {
     if (usesWindow) {
-      later(new FaultExit(this, x.position(), exit(Exit.WINDOW, 0), lent, flags.copy()));
+      later(new FaultExit(this, x.position(), exit(Exit.WINDOW, 0), lent, stackDebt, flags.copy()));
     }
   }
 
@@ -107,13 +110,15 @@ final class BlockWriter {
   // The frequent kinds of cold code. They are no lambdas, which Java's quick compiler creates
   // slowly.
 
-  private record FaultExit(BlockWriter block, int access, int exit, int lent, Flags flags)
+  private record FaultExit(
+      BlockWriter block, int access, int exit, int lent, int stackDebt, Flags flags)
       implements Runnable {
     @Override
     public void run() {
       block.x.bytes(0x48, 0xb8); // mov rax, which never runs. It keeps the two words from decoders
       block.faultExits.add(block.x, access);
       block.e.moveHomes(MOV, lent);
+      block.e.add(Emitter.STACK, stackDebt);
       block.leave(exit, flags);
     }
   }

@@ -184,16 +184,17 @@ final class Emitter {
   void scaled(
       int op, boolean wide, int register, int base, int index, int shift, int displacement) {
     boolean small = base != NONE && displacement == (byte) displacement;
+    boolean none = small && displacement == 0 && (base & 7) != RBP; // lea is slow with three parts
     x.put(0x40 | (wide ? 8 : 0) | register >> 1 & 4 | index >> 2 & 2 | Math.max(base, 0) >> 3);
     if (op > 0xff) {
       x.put(op >> 8);
     }
     x.put(op);
-    x.put((base == NONE ? 0x04 : small ? 0x44 : 0x84) | (register & 7) << 3);
+    x.put((base == NONE || none ? 0x04 : small ? 0x44 : 0x84) | (register & 7) << 3);
     x.put(shift << 6 | (index & 7) << 3 | (base == NONE ? RBP : base & 7));
-    if (small) {
+    if (small && !none) {
       x.put(displacement);
-    } else {
+    } else if (!small) {
       x.word(displacement);
     }
   }

@@ -28,7 +28,7 @@ public final class Exits {
   private static final int FIELDS = 6;
 
   /** They take 24 bytes of the heap each. */
-  private static final int MAX_EXITS = 1 << 21;
+  private static final int MAX_EXITS = 1 << 22;
 
   private int[] fields = new int[FIELDS << 10];
   private int size;

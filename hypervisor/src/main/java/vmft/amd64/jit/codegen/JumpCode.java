@@ -1,16 +1,19 @@
 package vmft.amd64.jit.codegen;
 
 import static vmft.engine.jit.platform.X86Assembler.CMP;
+import static vmft.engine.jit.platform.X86Assembler.EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.GREATER;
 import static vmft.engine.jit.platform.X86Assembler.LESS_EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.MOV;
 import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.RAX;
 import static vmft.engine.jit.platform.X86Assembler.RBP;
+import static vmft.engine.jit.platform.X86Assembler.RCX;
 import static vmft.engine.jit.platform.X86Assembler.RSI;
 import static vmft.engine.jit.platform.X86Assembler.RSP;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
 import static vmft.engine.jit.platform.X86Assembler.SUB_I;
+import static vmft.engine.jit.platform.X86Assembler.TEST;
 
 import com.github.icedland.iced.x86.ConditionCode;
 import com.github.icedland.iced.x86.Instruction;
@@ -46,7 +49,10 @@ final class JumpCode {
   /** Whether {@link #write} handles the instruction. */
   static boolean handles(Op op, boolean isUser) {
     Instruction i = op.instruction;
-    if (i.isJccShortOrNear() || i.isJmpShortOrNear() || i.isCallNear()) {
+    if (i.isJccShortOrNear()
+        || i.isJmpShortOrNear()
+        || i.isCallNear()
+        || op.mnemonic == Mnemonic.JRCXZ) {
       return MemoryCode.isNear(i.getNearBranch64());
     }
     return i.isJmpNearIndirect()
@@ -64,7 +70,12 @@ final class JumpCode {
     Instruction i = op.instruction;
     int target = (int) (block.offset + i.getNearBranch64());
     if (i.isJccShortOrNear()) {
-      branch(op, target);
+      block.flags.require(op.flagsRead());
+      branch(i.getConditionCode() - ConditionCode.O, target);
+    } else if (op.mnemonic == Mnemonic.JRCXZ) {
+      block.flags.clobber();
+      x.registers(TEST, RCX, RCX);
+      branch(EQUAL, target);
     } else if (i.isJmpShortOrNear()) {
       block.uncounted++;
       jump(target);
@@ -146,9 +157,7 @@ final class JumpCode {
         });
   }
 
-  private void branch(Op op, int target) {
-    int condition = op.instruction.getConditionCode() - ConditionCode.O;
-    block.flags.require(op.flagsRead());
+  private void branch(int condition, int target) {
     int uncounted = ++block.uncounted;
     boolean isForward = leadsForward(block.offset, target);
     if (isForward && fit(target)) {

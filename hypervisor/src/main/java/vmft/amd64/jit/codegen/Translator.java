@@ -269,6 +269,8 @@ final class Translator {
     int firstExit = block.exits.size();
     if (runsOnHost(op, block.offset)) {
       writeForHost(op, index);
+    } else if (block.usesWindow && isInRun(index, block.offset)) {
+      basic.saveOrRestore(op, !isInRun(index + 1, block.offset + op.length));
     } else if (isTranslated && op.kind == Kind.NOTHING) {
       memory.prefetch(op);
     } else {
@@ -281,9 +283,19 @@ final class Translator {
     if (block.exits.size() > firstExit && block.loop == null) {
       block.e.forgetRax();
     }
-    if (!endsBlock(op) && block.loop == null) { // Java has no way into a loop but its head
+    if (!endsBlock(op)
+        && block.loop == null
+        && block.stackDebt == 0) { // Java has no way into a loop but its head
       block.exits.continueAt(firstExit, block.x.position(), block.uncounted, memory.lookedUp);
     }
+  }
+
+  /** Whether an instruction can be part of a run of pushes or pops, which moves rsp only once. */
+  private boolean isInRun(int index, int offset) {
+    return index < ops.size()
+        && BasicCode.savesOrRestores(ops.get(index))
+        && isTranslated(ops.get(index), offset)
+        && usesWindow(ops.get(index), offset);
   }
 
   private void writeForHost(Op op, int index) {
