@@ -96,7 +96,7 @@ class Amd64WindowsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1L << 47, 1L << 48, 1L << 56, 1L << 63, -1L << 48})
+  @ValueSource(longs = {1L << 47, 1L << 48, 1L << 56, 1L << 63, -1L << 48, -1L << 47 ^ 1L << 62})
   void addressThatDiffersOnlyInItsHighBitsFaults(long bits) {
     guest.set(Reg.RBX, DATA).assemble(CODE, a -> repeat(a, 100, () -> a.inc(qword_ptr(rbx))));
     assertThat(guest.run()).isEqualTo(NO_EXCEPTION);

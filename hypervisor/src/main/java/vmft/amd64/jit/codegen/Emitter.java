@@ -199,7 +199,16 @@ final class Emitter {
     }
   }
 
-  /** Sets rsi to the delta for the guest's address in another register. */
+  /**
+   * Sets rsi to the delta for the guest's address in another register. An access has to follow, so
+   * that Java learns of an address that is not canonical.
+   */
+  void lookUpForAccess(int address) {
+    x.shiftBy(SHR, true, RSI, address, RBP);
+    scaled(MOV, true, RSI, RBP, RSI, 3, Context.DELTAS);
+  }
+
+  /** The same for any purpose. It reads only the first entries of the table. */
   void lookUp(int address) {
     x.bytes(0xc4, 0xe3 ^ (address & 8) << 2, 0xfb, 0xf0); // rorx rsi,address
     x.bytes(0xc0 | RSI << 3 | address & 7, Context.REGION_SHIFT);

@@ -170,7 +170,11 @@ final class MemoryCode {
       x.memory(MOV, RSI, RBP, segmentBase(op));
       x.scaledSum(RAX, RAX, RSI, 0);
     }
-    e.lookUp(RAX);
+    if (op.prefetches()) {
+      e.lookUp(RAX);
+    } else {
+      e.lookUpForAccess(RAX);
+    }
     return new Address(RAX, RSI, 0);
   }
 
@@ -187,7 +191,7 @@ final class MemoryCode {
       } else {
         int base = e.valueOf(guest, RAX);
         if (lookedUp != (Exits.DELTA | guest)) {
-          e.lookUp(base);
+          e.lookUpForAccess(base);
         }
         if (base != RAX && !lacksPrefix) {
           lookedUp = Exits.DELTA | guest;

@@ -100,8 +100,8 @@ public final class Context {
   public static final int WRITE_TLB = READ_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES;
 
   /**
-   * By bits 32 to 47 of an address: what leads it into a window. If the address is not canonical,
-   * neither is the sum.
+   * By the upper half of an address: what leads it into a window. If the address is not canonical,
+   * neither is the sum, so nearly all entries are 0. Bits 32 to 47 are an index, too.
    */
   public static final int DELTAS = WRITE_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES;
 
@@ -120,6 +120,18 @@ public final class Context {
    */
   public static final int STACK_STEP = 4096;
 
+  /** From the start of its memory to {@link #base}, whose low bits are a count for {@code shrx}. */
+  private static final int BASE = REGION_SHIFT - REGISTERS;
+
+  private static final int BYTES = 2 * NativeMemory.HUGE_PAGE;
+
+  /**
+   * From the start of its memory: the end of {@link #DELTAS}, and a page before their upper half.
+   */
+  private static final long END = BASE + DELTAS + ((long) Long.BYTES << Integer.SIZE);
+
+  private static final long TOP = END - REGIONS / 2 * Long.BYTES & -MemorySnapshot.PAGE_BYTES;
+
   static final int PAGE = MemorySnapshot.PAGE_BYTES;
 
   /**
@@ -131,6 +143,11 @@ public final class Context {
   public final int mode;
   final int id;
   private final NativeMemory memory;
+
+  // The addresses of the whole context, and its part from TOP on. Null if it never has windows
+  private final NativeMemory.Sparse sparse;
+  private final NativeMemory top;
+
   private final LongBuffer words;
 
   /** The value of rbp. */
@@ -166,13 +183,22 @@ public final class Context {
   Access awaitedType;
   long awaitedAddress;
 
-  Context(int id, int mode) {
+  Context(int id, int mode, boolean mayHaveWindows) {
     this.id = id;
     this.mode = mode;
-    int size = DELTAS + REGIONS * Long.BYTES - REGISTERS;
-    memory = isUser() ? NativeMemory.data(size) : NativeMemory.huge(2 * NativeMemory.HUGE_PAGE);
-    base = memory.address() - REGISTERS;
-    bytes = memory.bytes().slice(-REGISTERS, size + REGISTERS).order(ByteOrder.LITTLE_ENDIAN);
+    if (mayHaveWindows) {
+      sparse = NativeMemory.Sparse.of(TOP + NativeMemory.HUGE_PAGE);
+      memory = sparse.writable(0, BYTES, !isUser());
+      top = sparse.writable(TOP, (int) (END - TOP), false);
+    } else {
+      sparse = null;
+      memory =
+          isUser() ? NativeMemory.data(BASE + DELTAS) : NativeMemory.huge(NativeMemory.HUGE_PAGE);
+      top = null;
+    }
+    base = memory.address() + BASE;
+    bytes =
+        memory.bytes().slice(BASE, memory.bytes().capacity() - BASE).order(ByteOrder.LITTLE_ENDIAN);
     words = bytes.asLongBuffer();
     empty(READ_TLB, 0);
     empty(WRITE_TLB, 0);
@@ -229,6 +255,14 @@ public final class Context {
 
   void setDelta(int region, long delta) {
     set(deltaField(region), delta);
+    if (region < 0) {
+      top.bytes().putLong((int) (END - TOP) + region * Long.BYTES, delta);
+    }
+  }
+
+  /** Generated code has looked up an address that is not canonical, which costs a page table. */
+  void forgetZeros() {
+    sparse.zero(BYTES, TOP - BYTES);
   }
 
   private static int deltaField(int region) {
@@ -381,6 +415,10 @@ public final class Context {
   }
 
   void free() {
-    memory.free();
+    if (sparse == null) {
+      memory.free();
+    } else {
+      sparse.free();
+    }
   }
 }

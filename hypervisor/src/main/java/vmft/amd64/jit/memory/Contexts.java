@@ -170,7 +170,7 @@ public final class Contexts {
   }
 
   private Context create(int mode) {
-    Context created = new Context(all.size(), mode);
+    Context created = new Context(all.size(), mode, ram.isFile());
     all.add(created);
     codePages.introduce(created);
     prepare.accept(created);

@@ -60,6 +60,9 @@ public final class Mmu {
   /** Returns whether the instruction will get further in the window next time. */
   public boolean endFilling() {
     fillsWindows = false;
+    if (!hasFilled) {
+      contexts.current().forgetZeros();
+    }
     return hasFilled;
   }
 

@@ -104,12 +104,35 @@ final class PointerRules {
             || addresses(now(), RSI, deltaOf, displacement));
   }
 
+  /** The instructions that have computed an index into the deltas: 1, 2, or 0 if there is none. */
+  private int indexers() {
+    Instruction shift = rules.back(1);
+    if (is(shift, Mnemonic.SHRX, RSI) && takesRegister(shift) && shift.getOp2Register() == RBP) {
+      return 1;
+    }
+    Instruction rotation = rules.back(2);
+    boolean rotates =
+        is(rotation, Mnemonic.RORX, RSI)
+            && takesRegister(rotation)
+            && Rules.constant(rotation) == Context.REGION_SHIFT;
+    return rotates && is(shift, Mnemonic.MOVZX, ESI, SI) ? 2 : 0;
+  }
+
+  private static boolean takesRegister(Instruction i) {
+    return i.getOp1Kind() == OpKind.REGISTER
+        && i.getOp1Register() != RSI
+        && i.getOp1Register() != RBP;
+  }
+
+  /**
+   * Whether it uses rbp as the count of a shift, which shows only the six bits that are always 32.
+   */
+  boolean shiftsByContext() {
+    return is(now(), Mnemonic.SHRX, RSI) && takesRegister(now()) && now().getOp2Register() == RBP;
+  }
+
   private boolean looksUp() {
-    return is(rules.back(2), Mnemonic.RORX, RSI)
-        && rules.back(2).getOp1Kind() == OpKind.REGISTER
-        && rules.back(2).getOp1Register() != RSI
-        && Rules.constant(rules.back(2)) == Context.REGION_SHIFT
-        && is(rules.back(1), Mnemonic.MOVZX, ESI, SI)
+    return indexers() > 0
         && is(now(), Mnemonic.MOV, RSI)
         && now().getMemoryBase() == RBP
         && now().getMemoryIndex() == RSI
@@ -189,8 +212,8 @@ final class PointerRules {
         && now().getFlowControl() != FlowControl.CONDITIONAL_BRANCH) {
       forgetRsi();
     } else if (looksUp()) {
-      deltaOf = rules.back(2).getOp1Register();
-      since = rules.index() - 2;
+      deltaOf = rules.back(indexers()).getOp1Register();
+      since = rules.index() - indexers();
     } else if (loadsPointer() || adds) {
       isPointer = true;
       since = adds ? since : rules.index();

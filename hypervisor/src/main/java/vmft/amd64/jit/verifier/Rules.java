@@ -234,7 +234,9 @@ final class Rules {
           switch (register) {
             case R15 -> counts;
             case RSP -> JUMPS.get(now.getCode()) && !isValue(RSP, info);
-            case RBP -> !writes(used.getAccess()) && !isValue(RBP, info);
+            case RBP ->
+                !writes(used.getAccess())
+                    && (!isValue(RBP, info) || window != null && window.shiftsByContext());
             default ->
                 Register.isGPR(register)
                     || Register.isVectorRegister(register)

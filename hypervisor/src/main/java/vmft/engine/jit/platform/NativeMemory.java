@@ -52,6 +52,33 @@ public record NativeMemory(ByteBuffer bytes, long address) {
     return memory;
   }
 
+  /**
+   * Addresses that only read as zeros, except for parts that are made {@link #writable}. The host
+   * pays a page table for each 2 MiB that are read.
+   */
+  public record Sparse(long address, long size) {
+    public static Sparse of(long size) {
+      return new Sparse(mapAligned(size, 0), size).zero(0, size);
+    }
+
+    /** Frees a part, and its page tables. */
+    public Sparse zero(long offset, long length) {
+      mapAt(address + offset, length, READ, FIXED | PRIVATE_ANONYMOUS | NO_RESERVE, NO_FILE);
+      return this;
+    }
+
+    public NativeMemory writable(long offset, int length, boolean inHugePages) {
+      mapAt(
+          address + offset, length, READ | WRITE, FIXED | PRIVATE_ANONYMOUS | NO_RESERVE, NO_FILE);
+      advise(address + offset, length, inHugePages ? HUGE_PAGES : SMALL_PAGES);
+      return NativeMemory.of(address + offset, length);
+    }
+
+    public void free() {
+      unmap(address, size);
+    }
+  }
+
   /** Uses huge pages where the host has them, because TLB misses on the host are expensive. */
   private static long mapHuge(long size) {
     long address = mapAligned(size, READ | WRITE);

@@ -44,6 +44,7 @@ class VerifierTest {
         assemble(
             digits
                     .replace("LOOK_UP", LOOK_UP)
+                    .replace("DELTAS", "%08x".formatted(Integer.reverseBytes(Context.DELTAS)))
                     .replace("READ", check(Context.READ_TLB))
                     .replace("WRITE", check(Context.WRITE_TLB))
                 + "c3");
@@ -125,6 +126,7 @@ class VerifierTest {
   @ParameterizedTest
   @CsvSource({
     "load, LOOK_UP 488b4c3308 48b82100000000000000",
+    "load after a shift, c4e2d3f7f3 488bb4f5DELTAS 488b4c3308 48b81d00000000000000",
     "pointer, LOOK_UP 488d341e 488b4e08 48b82500000000000000",
     "push, 49894af8 4d8d52f8 48b81000000000000000",
     "the guest's stack pointer, 488b4550 4a8d0410",
@@ -141,7 +143,8 @@ class VerifierTest {
     "delta of another register, LOOK_UP 488b4c3108, has an unconfined operand",
     "change after the look-up, LOOK_UP 4883c308 488b4c3308, has an unconfined operand",
     "scaled delta, LOOK_UP 488b4c7308, has an unconfined operand",
-    "index without a bound, c4e3fbf0f320 488bb4f500101000, has an unconfined operand",
+    "shift by another count, c4e2f3f7f3 488bb4f5DELTAS, has an unconfined operand",
+    "index without a bound, c4e3fbf0f320 488bb4f5DELTAS, has an unconfined operand",
     "far displacement, LOOK_UP 488b8c3300000040, reaches beyond the guard",
     "exchange, LOOK_UP 48870c33, must not use a window",
     "bit in any place, LOOK_UP 480fab0c33, must not use a window",
