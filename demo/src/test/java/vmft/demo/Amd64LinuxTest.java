@@ -29,6 +29,8 @@ class Amd64LinuxTest {
   /** Fills several times during a boot. */
   private static final int TINY_CODE = 16 << 20;
 
+  private static final String PROGRAMS = "programs xz zstd bzip2 lua perl python ruby gawk jq sqlite gcc node";
+
   @TempDir private Path folder;
 
   @Test
@@ -41,6 +43,24 @@ class Amd64LinuxTest {
     assertThat(contrary.difference()).isEmpty();
     assertThat(contrary.endedInOrder()).isTrue();
     assertThat(replay(Tuning.USUAL.on(HostModel.FAULTY)).difference()).contains("digest");
+  }
+
+  @Test
+  @Tag("campaign")
+  void programsReplayInEachWayAndFromEachCheckpoint() throws Exception {
+    record("linux-bench-amd64", PROGRAMS, Duration.ofMinutes(30));
+    String digest = replay(Tuning.USUAL).digest();
+    for (Tuning other :
+        List.of(
+            Tuning.USUAL.withSlice(1 << 12).withoutWindows(),
+            Tuning.USUAL.withCode(TINY_CODE),
+            Tuning.USUAL.on(HostModel.CONTRARY))) {
+      ReplayResult result = replay(other);
+      assertThat(List.of(result.difference(), result.digest())).containsExactly("", digest);
+    }
+    // Each job has four parts, and a part starts at a checkpoint.
+    assertThat(vmft(Duration.ofMinutes(30), "replay", trace().toString(), "--jobs", "8"))
+        .contains(digest);
   }
 
   private Path trace() {
