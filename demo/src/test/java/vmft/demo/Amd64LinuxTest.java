@@ -29,7 +29,8 @@ class Amd64LinuxTest {
   /** Fills several times during a boot. */
   private static final int TINY_CODE = 16 << 20;
 
-  private static final String PROGRAMS = "programs xz zstd bzip2 lua perl python ruby gawk jq sqlite gcc node";
+  private static final String PROGRAMS =
+      "programs xz zstd bzip2 lua perl python ruby gawk jq sqlite gcc node";
 
   @TempDir private Path folder;
 

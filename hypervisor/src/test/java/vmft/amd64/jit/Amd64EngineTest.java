@@ -145,6 +145,32 @@ class Amd64EngineTest {
     assertThat(guest.set(Reg.RIP, CODE).set(Reg.RBX, 1L << 47).run()).isEqualTo(Fault.PROTECTION);
   }
 
+  @Test
+  void entryOfAPageTableTakesEffectWhetherOrNotItHasBeenUsed() {
+    int page = DATA + 2 * PAGE;
+    guest.set(Reg.RDX, DATA | Guest.OPEN);
+    guest.assemble(
+        CODE,
+        a -> {
+          CodeLabel top = a.createLabel();
+          a.mov(ecx, 100);
+          a.label(top);
+          a.mov(qword_ptr(Guest.entryOf(page)), 0);
+          a.mov(qword_ptr(Guest.entryOf(page)), rdx);
+          a.inc(qword_ptr(page));
+          a.mov(qword_ptr(Guest.entryOf(page + PAGE)), rcx);
+          a.xor(edx, PAGE);
+          a.loop(top);
+        });
+    for (long round = 1; round <= 2; round++) {
+      assertThat(guest.set(Reg.RIP, CODE).run()).isEqualTo(NO_EXCEPTION);
+      assertThat(List.of(guest.memory.getLong(DATA), guest.memory.getLong(DATA + PAGE)))
+          .containsOnly(50 * round);
+      assertThat(guest.memory.getLong(Guest.entryOf(page + PAGE))).isEqualTo(1);
+      assertThat(guest.engine.takeChangedPages().get(Guest.entryOf(page) / PAGE)).isTrue();
+    }
+  }
+
   // Code that changes
 
   @Test
@@ -152,6 +178,15 @@ class Amd64EngineTest {
     guest.write(CODE, "c605 01000000 07  b8 01000000 f4"); // mov byte [rip+1],7; mov eax,1
     guest.run();
     assertThat(guest.get(Reg.RAX)).isEqualTo(7);
+  }
+
+  @Test
+  void instructionThatIsTheEntryOfItsOwnOperandRunsAsItWas() {
+    int entry = Guest.entryOf(DATA);
+    guest.memory.putLong(entry, 0x1003); // add edx,[rax]; with its accessed bit, it would be an and
+    guest.set(Reg.RIP, entry).set(Reg.RAX, DATA + 8).set(Reg.RDX, 7);
+    guest.write(entry + 8, "ebfe").engine.run(5);
+    assertThat(guest.get(Reg.RDX)).isEqualTo(7);
   }
 
   @Test

@@ -95,6 +95,8 @@ final class Leeway {
       case Mnemonic.MOVBE ->
           instruction.getCode() == Code.MOVBE_M64_R64
               && instruction.getSegmentPrefix() >= Register.FS;
+      // It computes before it stores, so either may fault first.
+      case Mnemonic.VCVTPS2PH -> machine.vector() == Fault.PAGE && real.vector() == Fault.SIMD;
       // Either operand may fault first.
       case Mnemonic.CMPSB, Mnemonic.CMPSW, Mnemonic.CMPSD, Mnemonic.CMPSQ ->
           instruction.isStringInstruction()

@@ -253,6 +253,7 @@ public final class CodeCache implements Host, CodePages.Owner {
     Blocks blocks = blocksOf(page);
     List<Block> outdated = blocks.covering(offset, length);
     if (blocks.isEntangled
+        || isFull()
         || outdated.stream().anyMatch(block -> block.getsSavedFlags && block.getsUnsavedFlags)) {
       return false;
     }

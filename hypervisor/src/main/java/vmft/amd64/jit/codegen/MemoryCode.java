@@ -4,6 +4,7 @@ import static vmft.engine.jit.platform.X86Assembler.ABOVE;
 import static vmft.engine.jit.platform.X86Assembler.ADD;
 import static vmft.engine.jit.platform.X86Assembler.AND_I;
 import static vmft.engine.jit.platform.X86Assembler.CMP_I;
+import static vmft.engine.jit.platform.X86Assembler.EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.LEA;
 import static vmft.engine.jit.platform.X86Assembler.MOV;
 import static vmft.engine.jit.platform.X86Assembler.MOVSXD;
@@ -14,9 +15,12 @@ import static vmft.engine.jit.platform.X86Assembler.RBP;
 import static vmft.engine.jit.platform.X86Assembler.RSI;
 import static vmft.engine.jit.platform.X86Assembler.RSP;
 import static vmft.engine.jit.platform.X86Assembler.SAR;
+import static vmft.engine.jit.platform.X86Assembler.STORE;
 
+import com.github.icedland.iced.x86.Code;
 import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.Mnemonic;
+import com.github.icedland.iced.x86.OpKind;
 import com.github.icedland.iced.x86.Register;
 import vmft.amd64.jit.isa.Op;
 import vmft.amd64.jit.memory.Context;
@@ -255,6 +259,46 @@ final class MemoryCode {
     x.memory(LEA, RSI, e.valueOf(guest, RSI), distance);
     translate(Long.BYTES, writes, false);
     return Address.IN_RSI;
+  }
+
+  /** Whether it is a store as kernels use them for page tables. */
+  static boolean storesWord(Op op) {
+    int code = op.instruction.getCode();
+    return (code == Code.MOV_RM64_R64 || code == Code.MOV_RM64_IMM32)
+        && op.memory == 0
+        && !isSegmented(op);
+  }
+
+  /** Writes such a store for the TLB. After a miss, it tries {@link Stubs#storeToTable}. */
+  void storeWord(Op op) {
+    block.mayExit();
+    offset(op, RSI, true);
+    lookedUp = 0;
+    e.findInTlb(Context.WRITE_TLB);
+    x.immediate(CMP_I, RSI, Mmu.PAGE - Long.BYTES);
+    int missed = x.jumpIf(ABOVE);
+    x.indexed(ADD, true, RSI, RBP, RAX, Context.WRITE_TLB + Long.BYTES);
+    x.memory(STORE, source(op), RSI, 0);
+    int done = x.position();
+    int exit = block.exit(Exit.WRITE_MISS, Long.BYTES);
+    block.later(
+        () -> {
+          x.bind(missed);
+          x.call(block.stubs.restoreAddress);
+          x.move(RAX, source(op));
+          x.call(block.stubs.storeToTable);
+          x.jumpIf(EQUAL, done);
+          e.exit(exit, block.stubs.leave);
+        });
+  }
+
+  /** Returns a register with the second operand. */
+  private int source(Op op) {
+    if (op.instruction.getOp1Kind() == OpKind.REGISTER) {
+      return e.valueOf(Emitter.number(op.instruction.getOp1Register()), RAX);
+    }
+    e.constant(RAX, op.instruction.getImmediate(1));
+    return RAX;
   }
 
   /**

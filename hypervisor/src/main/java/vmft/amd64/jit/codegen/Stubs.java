@@ -2,6 +2,7 @@ package vmft.amd64.jit.codegen;
 
 import static vmft.engine.jit.platform.X86Assembler.ADD;
 import static vmft.engine.jit.platform.X86Assembler.AND_I;
+import static vmft.engine.jit.platform.X86Assembler.BELOW;
 import static vmft.engine.jit.platform.X86Assembler.CMP;
 import static vmft.engine.jit.platform.X86Assembler.CMP_I;
 import static vmft.engine.jit.platform.X86Assembler.EQUAL;
@@ -23,7 +24,9 @@ import static vmft.engine.jit.platform.X86Assembler.RDX;
 import static vmft.engine.jit.platform.X86Assembler.RSI;
 import static vmft.engine.jit.platform.X86Assembler.RSP;
 import static vmft.engine.jit.platform.X86Assembler.SHL;
+import static vmft.engine.jit.platform.X86Assembler.SHR;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
+import static vmft.engine.jit.platform.X86Assembler.TEST;
 import static vmft.engine.jit.platform.X86Assembler.XOR;
 
 import com.github.icedland.iced.x86.Code;
@@ -36,6 +39,7 @@ import vmft.amd64.Bits;
 import vmft.amd64.Reg;
 import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.Cpu;
+import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.platform.X86Assembler;
 
 /** The code that all blocks share: the ways in from Java and back. Fields are its positions. */
@@ -74,6 +78,15 @@ public final class Stubs {
   final int readMiss;
   final int writeMiss;
 
+  /** A subroutine that does the same. */
+  final int restoreAddress;
+
+  /**
+   * A subroutine that stores rax at the guest's address in rsi, if that is an entry of a page table
+   * that no walk has used. Then it returns with ZF set, and otherwise with rsi as it was.
+   */
+  final int storeToTable;
+
   /** Continues at the guest's address in rsi. */
   public final int lookup;
 
@@ -108,6 +121,10 @@ public final class Stubs {
     leaveLight = writeExit(false);
     readMiss = writeMissExit(Context.READ_TLB);
     writeMiss = writeMissExit(Context.WRITE_TLB);
+    restoreAddress = x.position();
+    x.indexed(ADD, true, RSI, RBP, RAX, Context.WRITE_TLB);
+    x.ret();
+    storeToTable = writeStoreToTable();
     unknownTarget = x.position();
     writeSecondLook();
     stopAtReturn = x.position();
@@ -163,6 +180,42 @@ public final class Stubs {
     x.bind(unknown);
     x.bind(failed);
     e.exit(Exits.LOOKUP, leave);
+  }
+
+  private int writeStoreToTable() {
+    int fails = x.position();
+    x.pop(RAX);
+    x.pop(RSI);
+    x.immediate(OR_I, false, RAX, 1);
+    x.ret();
+    int start = x.position();
+    x.push(RSI);
+    x.push(RAX);
+    e.findInTlb(Context.READ_TLB);
+    x.registers(0xf7, true, 0, RSI); // test: in the page, and aligned
+    x.word(~(Mmu.PAGE - Long.BYTES));
+    x.jumpIf(NOT_EQUAL, fails);
+    x.indexed(ADD, true, RSI, RBP, RAX, Context.READ_TLB + Long.BYTES);
+    x.shift(SHR, false, RAX, Integer.numberOfTrailingZeros(Context.TLB_ENTRY_BYTES));
+    x.indexed(MOVZX_BYTE, false, RAX, RBP, RAX, Context.OPEN_TABLES);
+    x.registers(TEST, false, RAX, RAX);
+    x.jumpIf(EQUAL, fails);
+    x.move(RAX, RSI);
+    x.shift(SHR, true, RAX, Context.GUARDS_SHIFT);
+    x.memory(ADD, RAX, RBP, Context.GUARDS);
+    x.memory(MOVZX_BYTE, false, RAX, RAX, 0);
+    x.push(RSI);
+    x.shift(SHR, false, RSI, Integer.numberOfTrailingZeros(Long.BYTES));
+    x.immediate(AND_I, false, RSI, Byte.SIZE - 1);
+    x.registers(0x0fa3, false, RSI, RAX); // bt eax,esi
+    x.pop(RSI);
+    x.jumpIf(BELOW, fails);
+    x.pop(RAX);
+    x.memory(STORE, RAX, RSI, 0);
+    x.pop(RSI);
+    x.registers(XOR, false, RAX, RAX);
+    x.ret();
+    return start;
   }
 
   private int writeMissExit(int tlb) {

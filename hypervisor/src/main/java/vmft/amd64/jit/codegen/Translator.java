@@ -305,6 +305,10 @@ final class Translator {
       block.flags.after(op);
       return;
     }
+    if (!block.usesWindow && (block.page.mode & Context.USER) == 0 && MemoryCode.storesWord(op)) {
+      memory.storeWord(op);
+      return;
+    }
     Address address = Address.IN_RSI;
     if (op.memory != Op.NONE && !block.usesWindow) {
       block.mayExit();

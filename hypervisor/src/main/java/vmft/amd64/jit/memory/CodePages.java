@@ -54,6 +54,7 @@ public final class CodePages {
     }
     if (page == null) {
       contexts.protect(place);
+      contexts.guarded.setPage(place, true);
       page = new CodePage(numbers++, physical & -Context.PAGE, context.codeMode(), byPlace[place]);
       byPlace[place] = page;
       byNumber[page.number] = page;

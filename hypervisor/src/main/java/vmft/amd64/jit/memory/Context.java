@@ -59,6 +59,11 @@ public final class Context {
   /** Not 0 if {@link #DELTAS} is filled. */
   public static final int HAS_WINDOWS = 104;
 
+  /** Plus an address in RAM that is shifted so far: its byte among the {@code GuardedWords}. */
+  public static final int GUARDS = 112;
+
+  public static final int GUARDS_SHIFT = 6;
+
   /** The memory operand of an instruction that the host executes for the interpreter. */
   public static final int OPERAND = 128;
 
@@ -100,10 +105,16 @@ public final class Context {
   public static final int WRITE_TLB = READ_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES;
 
   /**
+   * A byte for each entry of the TLB for loads. If it is not 0, code may store to those words of
+   * the page that are not guarded.
+   */
+  public static final int OPEN_TABLES = WRITE_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES;
+
+  /**
    * By the upper half of an address: what leads it into a window. If the address is not canonical,
    * neither is the sum, so nearly all entries are 0. Bits 32 to 47 are an index, too.
    */
-  public static final int DELTAS = WRITE_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES;
+  public static final int DELTAS = OPEN_TABLES + TLB_ENTRIES;
 
   public static final int REGION_SHIFT = 32;
   private static final int REGIONS = 1 << 16;
@@ -159,7 +170,7 @@ public final class Context {
   /** The code pages that have an address here, by that address. */
   private final TreeMap<Long, CodePage> code = new TreeMap<>();
 
-  /** The entries of the TLB for stores that may be filled. */
+  /** The entries of the TLB for stores, and of {@link #OPEN_TABLES}, that may be filled. */
   private final BitSet writable = new BitSet();
 
   /** The entries of the TLB for loads whose page the guest may write, and has marked as dirty. */
@@ -307,6 +318,15 @@ public final class Context {
   void fillForLoads(long address, long hostPage, boolean isDirty) {
     fill(READ_TLB, address, hostPage);
     dirty[slot(address)] = isDirty;
+    if (!isUser()) {
+      bytes.put(OPEN_TABLES + slot(address), (byte) 0);
+    }
+  }
+
+  /** See {@link #OPEN_TABLES}. Only right after {@link #fillForLoads}. */
+  void openTable(long address) {
+    bytes.put(OPEN_TABLES + slot(address), (byte) 1);
+    writable.set(slot(address));
   }
 
   /** An empty entry names a page that belongs to a distant entry. For most, page 0 does. */
@@ -325,7 +345,12 @@ public final class Context {
   }
 
   void protectAll() {
-    writable.stream().forEach(this::protect);
+    for (int slot = writable.nextSetBit(0); slot >= 0; slot = writable.nextSetBit(slot + 1)) {
+      protect(slot);
+      if (!isUser()) {
+        bytes.put(OPEN_TABLES + slot, (byte) 0);
+      }
+    }
     writable.clear();
   }
 

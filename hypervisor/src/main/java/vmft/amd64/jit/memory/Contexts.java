@@ -27,6 +27,7 @@ public final class Contexts {
   final ShadowTables tables;
   public final CodePages codePages;
   public final Windows windows;
+  final GuardedWords guarded;
 
   private final Consumer<Context> prepare;
   private final List<Context> all = new ArrayList<>();
@@ -58,6 +59,7 @@ public final class Contexts {
     int pages = page(ram.size);
     tables = new ShadowTables(this, ram, pages);
     codePages = new CodePages(this, pages);
+    guarded = new GuardedWords(ram);
     windows = new Windows(this, ram, pool);
     writers = new int[pages * WRITERS];
   }
@@ -173,6 +175,7 @@ public final class Contexts {
     Context created = new Context(all.size(), mode, ram.isFile());
     all.add(created);
     codePages.introduce(created);
+    created.bytes.putLong(Context.GUARDS, guarded.origin());
     prepare.accept(created);
     return created;
   }
@@ -196,6 +199,12 @@ public final class Contexts {
         tables.changing(at, part);
       }
       codePages.changing(at, part);
+      if (part == Long.BYTES
+          && at % Long.BYTES == 0
+          && tables.has(page(at))
+          && !codePages.has(page(at))) {
+        guarded.set(at, false);
+      }
       at += part;
     }
   }
@@ -215,6 +224,14 @@ public final class Contexts {
     writers[way] = own;
     ram.changing(physical & -Context.PAGE, Context.PAGE);
     context.fill(Context.WRITE_TLB, address, ram.address + (physical & -Context.PAGE));
+  }
+
+  /** Lets the kernel's code store to the unused entries of a page table. */
+  void allowSomeStores(Context context, long address, long physical) {
+    if (!context.isUser() && !codePages.has(page(physical))) {
+      ram.changing(physical & -Context.PAGE, Context.PAGE);
+      context.openTable(address);
+    }
   }
 
   private boolean isWriter(int way) {
@@ -247,5 +264,6 @@ public final class Contexts {
 
   public void free() {
     all.forEach(Context::free);
+    guarded.free();
   }
 }

@@ -89,10 +89,12 @@ public final class Mmu {
     if (!observer.watchesPage(address, physical, false)) {
       context.fillForLoads(address, ram.address + (physical & -PAGE), type == Access.WRITE);
     }
-    if (type == Access.WRITE
-        && !contexts.isGuarded(physical)
-        && !observer.watchesPage(address, physical, true)) {
-      contexts.allowStores(context, address, physical);
+    if (type == Access.WRITE && !observer.watchesPage(address, physical, true)) {
+      if (contexts.isGuarded(physical)) {
+        contexts.allowSomeStores(context, address, physical);
+      } else {
+        contexts.allowStores(context, address, physical);
+      }
     }
     return physical;
   }
@@ -136,9 +138,11 @@ public final class Mmu {
     if (size > room(address) || !PageEntry.isCanonical(address)) {
       return UNCACHED;
     }
+    walker.sparesCode = true;
     long physical = translate(contexts.current(), address, type);
+    walker.sparesCode = false;
     if (physical < 0) {
-      return (int) ~physical;
+      return physical == PageWalker.TOUCHES_CODE ? UNCACHED : (int) ~physical;
     }
     return contexts.current().find(tlb(type), address) == 0 ? UNCACHED : FILLED;
   }

@@ -15,6 +15,9 @@ final class PageWalker {
 
   private static final long BEYOND_PHYSICAL = (1L << 52) - (1L << PageEntry.PHYSICAL_BITS);
 
+  /** In place of a walk's result; see {@link #sparesCode}. */
+  static final long TOUCHES_CODE = Long.MIN_VALUE;
+
   private final Ram ram;
   private final Contexts contexts;
 
@@ -23,6 +26,12 @@ final class PageWalker {
   private final long[] path = new long[4];
   private int levels;
   private long rights;
+
+  /**
+   * Whether a walk gives up if one of its entries lies in a page with code. Its bits could change
+   * the very instruction that needs the walk, so that has to be decoded first.
+   */
+  boolean sparesCode;
 
   PageWalker(Ram ram, Contexts contexts) {
     this.ram = ram;
@@ -36,6 +45,9 @@ final class PageWalker {
   long walk(Context context, long address, Access type) {
     contexts.tables.makeRoom();
     long physical = find(context, address, type);
+    for (int level = 0; sparesCode && physical >= 0 && level < levels; level++) {
+      physical = contexts.codePages.has(Contexts.page(path[level])) ? TOUCHES_CODE : physical;
+    }
     if (physical >= 0) {
       for (int level = 0; level < levels; level++) {
         mark(path[level], marks(level, type));

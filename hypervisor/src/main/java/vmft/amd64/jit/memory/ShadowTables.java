@@ -63,6 +63,9 @@ final class ShadowTables {
     }
     table.used.set(index);
     table.stores = 0;
+    for (int level = 0; level < levels; level++) {
+      contexts.guarded.set(path[level], true);
+    }
     if (type == Access.FETCH) {
       table.executed = table.executed == null ? new BitSet(ShadowTable.ENTRIES) : table.executed;
       table.executed.set(index);
@@ -75,6 +78,7 @@ final class ShadowTables {
     table.next = byPage[table.page];
     if (table.next == null) {
       contexts.protect(table.page);
+      contexts.guarded.setPage(table.page, contexts.codePages.has(table.page));
     } else {
       table.next.previous = table;
     }
@@ -188,6 +192,10 @@ final class ShadowTables {
       }
     }
     unlink(root);
-    removeIfUnused(link(root, rootAddress));
+    link(root, rootAddress);
+    for (int i = root.used.nextSetBit(0); i >= 0; i = root.used.nextSetBit(i + 1)) {
+      contexts.guarded.set(rootAddress + (long) i * Long.BYTES, true);
+    }
+    removeIfUnused(root);
   }
 }
