@@ -66,7 +66,7 @@ class Amd64WindowsTest {
   private void mapDataEverywhere() {
     long root = guest.get(Reg.CR3);
     for (int i = 1; i < 512; i++) {
-      guest.memory.putLong(root + i * Long.BYTES, TABLES | OPEN);
+      guest.memory.putLong(root + (long) i * Long.BYTES, TABLES | OPEN);
     }
     for (int i = 0; i < 512; i++) {
       guest.memory.putLong(TABLES + i * Long.BYTES, TABLES + PAGE | OPEN);

@@ -22,6 +22,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -55,7 +56,7 @@ final class Loop {
   final int[] homes = Emitter.usualHomes();
 
   /** By offset. */
-  private final TreeMap<Integer, Op> members;
+  private final NavigableMap<Integer, Op> members;
 
   private final List<Swap> swaps = new ArrayList<>();
 
@@ -93,8 +94,8 @@ final class Loop {
     return List.of(jumps(op) ? target(offset, op) : offset + op.length);
   }
 
-  private static TreeMap<Integer, Op> reachable(int head, IntFunction<Op> candidates) {
-    TreeMap<Integer, Op> found = new TreeMap<>();
+  private static NavigableMap<Integer, Op> reachable(int head, IntFunction<Op> candidates) {
+    NavigableMap<Integer, Op> found = new TreeMap<>();
     Deque<Integer> next = new ArrayDeque<>(List.of(head));
     while (!next.isEmpty() && found.size() < MAX_INSTRUCTIONS) {
       int offset = next.poll();
