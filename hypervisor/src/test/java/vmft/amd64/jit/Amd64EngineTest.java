@@ -38,7 +38,7 @@ class Amd64EngineTest {
             switch (way) {
               case "generated" -> usual;
               case "interpreted" -> usual.interpreting();
-              case "windows" -> usual.eager().withSlice(8);
+              case "windows" -> usual.eager().on(HostModel.CONTRARY).withSlice(8);
               default -> usual.on(HostModel.CONTRARY).withSlice(8);
             });
   }
@@ -169,6 +169,16 @@ class Amd64EngineTest {
       assertThat(guest.memory.getLong(Guest.entryOf(page + PAGE))).isEqualTo(1);
       assertThat(guest.engine.takeChangedPages().get(Guest.entryOf(page) / PAGE)).isTrue();
     }
+  }
+
+  @Test
+  void faultOfAShiftShowsTheFlagsOfTheShiftBefore() {
+    guest.memory.putLong(Guest.entryOf(DATA), 0);
+    guest.set(Reg.RBX, DATA).set(Reg.RAX, 0x4000_0000).set(Reg.RCX, 100);
+    // loop to itself; mov cl,2; shl eax,cl; mov cl,0; sar dword [rbx],cl; xor eax,eax
+    guest.write(CODE, "e2fe b102 d3e0 b100 d33b 31c0 f4");
+    assertThat(guest.run()).isEqualTo(Fault.PAGE);
+    assertThat(guest.interruptedFlags() & Bits.STATUS).isEqualTo(Bits.CF | Bits.PF | Bits.ZF);
   }
 
   // Code that changes

@@ -86,7 +86,10 @@ final class RandomLoop {
           join(
               encode(0xc1, values.below(8), free(), false),
               new byte[] {(byte) values.below(70)}); // shifts
-      case 7 -> encode(values.of(0xd3, 0xff), values.below(2), free(), false); // by cl; inc and dec
+      case 7 ->
+          values.oneIn(3)
+              ? encode(0xd3, values.below(8), base, true)
+              : encode(values.of(0xd3, 0xff), values.below(2), free(), false); // by cl; inc and dec
       case 8 -> encode(0x8d, free(), values.below(16), true); // lea
       case 9 -> join(onStack(0x50, values.below(16)), draw(), onStack(0x58, free()));
       case 10 -> multiply(free(), free(), base);

@@ -317,7 +317,9 @@ final class Translator {
     if (op.addressesBit()) {
       block.x.memory(STORE, RAX, RBP, Context.TEMPORARY);
     }
-    block.flags.before(op, live);
+    // Its count replaces that of an earlier shift, whose flags a fault would still show.
+    boolean hidesCount = op.shiftsByCl() && op.memory != Op.NONE && block.usesWindow;
+    block.flags.before(op, hidesCount ? Bits.STATUS : live);
     if (op.addressesBit()) {
       block.x.memory(MOV, RAX, RBP, Context.TEMPORARY);
     }
