@@ -163,7 +163,9 @@ final class HostCode {
     }
     e.moveHomes(MOV, lent);
     // Comparisons of strings set ecx.
-    return usesRsi || op.impliesRax() ? -1 : written | (op.kind == Kind.VECTOR ? 1 << RCX : 0);
+    return usesRsi || op.impliesRax()
+        ? -1
+        : written | lent | (op.kind == Kind.VECTOR ? 1 << RCX : 0);
   }
 
   /**
