@@ -13,7 +13,10 @@ record Qemu(List<String> command, String bootArguments, String debianPackage) {
   static final Qemu RISCV64 =
       new Qemu(List.of("qemu-system-riscv64", "-M", "virt"), "", "qemu-system-misc");
 
-  /** On a busy host, Linux cannot measure its clock here, and hangs. Benchmarks use the host's. */
+  /**
+   * The board microvm. Linux is told a clock rate, because measuring it can hang on a busy host.
+   * Benchmarks take their times on the host.
+   */
   private static final Qemu AMD64 =
       new Qemu(
           List.of("qemu-system-x86_64", "-M", "microvm", "-cpu", "max"),

@@ -22,7 +22,6 @@ import vmft.amd64.jit.memory.Mmu;
 import vmft.amd64.jit.verifier.Verifier;
 import vmft.engine.AddressRange;
 import vmft.engine.DebugStops;
-import vmft.engine.GuestClock;
 import vmft.engine.StopReason;
 import vmft.engine.jit.TranslatingEngine;
 import vmft.engine.jit.memory.HostMmu;
@@ -50,7 +49,7 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
     /** See {@link Payoff}. */
     private final int trial;
 
-    /** Stops at the head of a loop. */
+    /** How often runs have to stop at the head of a loop. */
     private final int hot;
 
     Haste(int trial, int hot) {
@@ -130,10 +129,7 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
   private final boolean isEager;
   private Hart hart;
 
-  /** Whether the faults of generated code reach their exits. */
   private boolean hasHandler;
-
-  private boolean replaying;
 
   /** Whether a debugger has stopped the last run, which has not ended yet. */
   private boolean observed;
@@ -270,7 +266,10 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
     }
   }
 
-  /** Installs the handler of SIGSEGV, so it waits for the first window. */
+  /**
+   * Whether faults of generated code reach their exits. The first call installs the handler of
+   * SIGSEGV.
+   */
   private boolean handlesFaults() {
     if (!hasHandler) {
       Runnable release = HostMmu.handleFaultsOf(code);
@@ -283,19 +282,10 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
   }
 
   @Override
-  public void answerLive(GuestClock clock) {
-    // If windows have crashed the machine that wrote the log, the guest is about to repeat that.
-    if (replaying && pool.areInUse()) {
+  protected void avoidWindows() {
+    if (pool.areInUse()) {
       contexts.windows.pause();
     }
-    replaying = false;
-    super.answerLive(clock);
-  }
-
-  @Override
-  public void answerFromLog() {
-    replaying = true;
-    super.answerFromLog();
   }
 
   /** Returns null if the run continues. */

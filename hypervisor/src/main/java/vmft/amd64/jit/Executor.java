@@ -63,7 +63,7 @@ final class Executor {
   /** Whether {@code pause} lets another hart run. */
   private final boolean pauses;
 
-  /** Stops at the head of a loop before it gets code of its own. */
+  /** How often runs have to stop at the head of a loop before it gets code of its own. */
   private final int hot;
 
   private Cpu cpu;
@@ -287,7 +287,10 @@ final class Executor {
     };
   }
 
-  /** Every fourth exit of a server reads the clock, so this needs no decoder. */
+  /**
+   * Executes a reading of the clock without decoding it, because a server's every fourth exit is
+   * one.
+   */
   private Outcome readClock(int exit) {
     int length = exits.detail(exit);
     interpreter.readTime(length == Exit.RDTSC_BYTES ? Mnemonic.RDTSC : Mnemonic.RDTSCP);

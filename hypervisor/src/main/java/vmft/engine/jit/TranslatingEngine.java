@@ -68,6 +68,7 @@ public abstract class TranslatingEngine<S extends CpuState> implements CpuEngine
   /** The count at which the present slice ends. */
   protected long sliceEnd;
 
+  private boolean replaying;
   private boolean closed;
 
   /**
@@ -111,6 +112,9 @@ public abstract class TranslatingEngine<S extends CpuState> implements CpuEngine
 
   /** Makes the next store to each page return to Java, which tells {@link Ram#changing}. */
   protected abstract void protectAll();
+
+  /** Does without windows for a while, if any are in use. */
+  protected abstract void avoidWindows();
 
   private final class HostWrites implements GuestMemory.WriteListener {
     @Override
@@ -165,11 +169,17 @@ public abstract class TranslatingEngine<S extends CpuState> implements CpuEngine
 
   @Override
   public void answerLive(GuestClock clock) {
+    // If windows have crashed the machine that wrote the log, the guest is about to repeat that.
+    if (replaying) {
+      avoidWindows();
+    }
+    replaying = false;
     answers.answerLive(clock);
   }
 
   @Override
   public void answerFromLog() {
+    replaying = true;
     answers.answerFromLog();
   }
 

@@ -6,7 +6,6 @@ import java.util.List;
 import vmft.engine.AddressRange;
 import vmft.engine.DebugStops;
 import vmft.engine.EngineUnavailableException;
-import vmft.engine.GuestClock;
 import vmft.engine.StopReason;
 import vmft.engine.jit.TranslatingEngine;
 import vmft.engine.jit.memory.HostMmu;
@@ -84,7 +83,6 @@ public final class JitEngine extends TranslatingEngine<HartState> implements Ris
   private Executor executor;
 
   private boolean observed; // the last run has not ended yet
-  private boolean replaying;
   private long trapStopFrom; // earliest count at which the run may stop before a trap
 
   /**
@@ -571,19 +569,10 @@ public final class JitEngine extends TranslatingEngine<HartState> implements Ris
   }
 
   @Override
-  public void answerLive(GuestClock clock) {
-    // If windows have crashed the machine that wrote the log, the guest is about to repeat that.
-    if (replaying && windows.areInUse()) {
+  protected void avoidWindows() {
+    if (windows.areInUse()) {
       pauseWindows();
     }
-    replaying = false;
-    super.answerLive(clock);
-  }
-
-  @Override
-  public void answerFromLog() {
-    replaying = true;
-    super.answerFromLog();
   }
 
   @Override

@@ -181,6 +181,14 @@ class Amd64EngineTest {
     assertThat(guest.interruptedFlags() & Bits.STATUS).isEqualTo(Bits.CF | Bits.PF | Bits.ZF);
   }
 
+  /** {@code fxsave} and {@code movaps} at rbp, as Skylake answers them. */
+  @ParameterizedTest
+  @CsvSource({"0fae4500, 12", "0f284500, 13"})
+  void addressOnTheStackThatIsNeitherCanonicalNorAlignedFaults(String code, int vector) {
+    assertThat(guest.write(CODE, code).set(Reg.RBP, 0x3f00_0000_0000_0001L).run())
+        .isEqualTo(vector);
+  }
+
   // Code that changes
 
   @Test

@@ -73,13 +73,10 @@ final class DoctorCommand extends Subcommand {
     try (Machine machine = Engine.DEFAULT.machine(MachineConfig.DEFAULT, GuestImage.EMPTY, null)) {
       String slow =
           WindowRules.obstacle()
+              .map(WindowRules::warning)
+              .or(WindowRules::lowLimit)
               .filter(it -> Engine.DEFAULT == Engine.JIT)
-              .map(it -> "; " + WindowRules.warning(it))
-              .or(
-                  () ->
-                      WindowRules.lowLimit()
-                          .filter(it -> Engine.DEFAULT == Engine.JIT)
-                          .map(it -> "; " + it))
+              .map(it -> "; " + it)
               .orElse("");
       return report(true, "engine", machine.engineIdentity() + slow);
     } catch (EngineUnavailableException e) {

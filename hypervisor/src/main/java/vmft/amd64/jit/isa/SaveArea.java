@@ -62,7 +62,9 @@ final class SaveArea {
     Fault.requireDefined(!isExtended || cpu.has(Reg.CR4, Bits.CR4_OSXSAVE));
     Fault.require(
         !cpu.has(Reg.CR0, isExtended ? Bits.CR0_TS : Bits.CR0_TS | Bits.CR0_EM), Fault.NO_FPU, 0);
-    long address = operands.alignedAddress(op, isExtended ? 64 : 16);
+    long address =
+        operands.address(op); // unlike for other instructions, #SS precedes the alignment
+    Fault.require(address % (isExtended ? 64 : 16) == 0);
     int components = isExtended ? (int) (cpu.get(Reg.XCR0) & operands.pair()) : X87_STATE | SSE;
     int bytes = !isExtended ? LEGACY_BYTES : (components & AVX) != 0 ? BYTES : UPPER_HALVES;
     operands.mmu.probe(address, bytes, saves ? Access.WRITE : Access.READ);

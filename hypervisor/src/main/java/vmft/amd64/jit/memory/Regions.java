@@ -98,9 +98,13 @@ final class Regions {
     return true;
   }
 
-  /** V8 takes another region for each piece of its heap, and gives many back. */
+  /**
+   * Frees the slots without a mapping. V8 takes another region for each piece of its heap, and
+   * gives many back.
+   */
   private void freeEmptySlots() {
     windows.forEach(Window::settle);
+    isSettled = false; // a window may have been lost
     for (int region : List.copyOf(slots.keySet())) {
       int slot = slots.get(region);
       long start = offset(slot, 0);

@@ -11,7 +11,7 @@ final class ShadowTables {
   /** Each takes up to 2 KiB of the heap. So many map 32 GiB in small pages. */
   private static final int MAX_TABLES = 1 << 14;
 
-  /** More than Linux needs for one page fault. */
+  /** Stores to a table without a walk in between; more than Linux needs for one page fault. */
   private static final int MAX_STORES = 20;
 
   private static final int UPPER_HALF = ShadowTable.ENTRIES / 2;
@@ -120,7 +120,10 @@ final class ShadowTables {
     }
   }
 
-  /** When a short process ends or forks, it is cheaper to forget a table than to see each store. */
+  /**
+   * Whether a short process seems to end or fork. Forgetting its table is cheaper than seeing each
+   * store.
+   */
   private static boolean isBeingEmptied(ShadowTable table) {
     return table.stores > MAX_STORES
         && table.children == null

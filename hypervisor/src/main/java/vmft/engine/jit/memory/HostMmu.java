@@ -111,6 +111,11 @@ public class HostMmu {
     return allows(SPLIT, NativeMemory.HUGE_PAGE);
   }
 
+  /** Whether it is the number of mappings that allows no more, and not their size. */
+  synchronized boolean lacksMappings() {
+    return !allows(SPLIT, 0);
+  }
+
   synchronized int mappings() {
     return mappings;
   }

@@ -79,7 +79,7 @@ public final class WindowPool {
       return false;
     }
     all.stream().filter(it -> !needy.contains(it)).forEach(Window::clear);
-    if (!mmu.hasRoom()) {
+    if (mmu.lacksMappings()) {
       WindowRules.lackMappings();
     }
     return true;

@@ -66,7 +66,7 @@ public final class WindowRules {
   /** One line for the operator if a program has lost its windows to the limit of mappings. */
   public static Optional<String> shortage() {
     return lacksMappings
-        ? Optional.of("a program in the guest runs slower, because " + mappingsAdvice())
+        ? Optional.of("a program in the guest has been slowed down, because " + mappingsAdvice())
         : Optional.empty();
   }
 
