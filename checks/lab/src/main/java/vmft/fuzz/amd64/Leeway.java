@@ -2,7 +2,6 @@ package vmft.fuzz.amd64;
 
 import static vmft.fuzz.amd64.NativeProcessor.RETIRED;
 
-import com.github.icedland.iced.x86.Code;
 import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.MemorySize;
 import com.github.icedland.iced.x86.Mnemonic;
@@ -93,7 +92,7 @@ final class Leeway {
       }
       // After 66, Skylake forgets fs or gs here if another segment's prefix follows.
       case Mnemonic.MOVBE ->
-          instruction.getCode() == Code.MOVBE_M64_R64
+          MemorySize.getSize(instruction.getMemorySize()) == Long.BYTES
               && instruction.getSegmentPrefix() >= Register.FS;
       // It computes before it stores, so either may fault first.
       case Mnemonic.VCVTPS2PH -> machine.vector() == Fault.PAGE && real.vector() == Fault.SIMD;
