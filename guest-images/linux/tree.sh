@@ -13,7 +13,6 @@ lay_out_image() {
   log=$(image_cache)/tree.log
   say "unpacking"
   make_skeleton "$tree"
-  [[ $IMAGE_ARCH != amd64 ]] || ln -s usr/lib64 "$tree/lib64"
   run_logged "$log" unpack_packages "$tree" || fail_for_step "unpack the packages" "$log"
   [[ $IMAGE_KIND != linux ]] || ((${#IMAGE_PACKAGES[@]} == 0)) ||
     say "dependencies come without manuals, translations, systemd's files and iconv's character sets; --package NAME keeps all of one"
@@ -38,6 +37,7 @@ make_skeleton() {
     cd "$1" || exit
     mkdir -p data dev etc mnt proc root run sys tmp var/{lib,log,tmp} usr/bin usr/sbin usr/lib usr/share
     for folder in bin sbin lib; do ln -s "usr/$folder" "$folder"; done
+    [[ $IMAGE_ARCH != amd64 ]] || ln -s usr/lib64 lib64
     ln -s ../run var/run
     ln -s ../proc/self/mounts etc/mtab
     chmod 1777 tmp var/tmp

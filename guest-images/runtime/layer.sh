@@ -10,7 +10,7 @@ INSTALL_DISK_SIZE=24G
 
 # build_layer REFRESH PACKAGE...: prints its file.
 build_layer() {
-  cached_layer make_layer "$IMAGE_ARCH" "$@"
+  cached_layer make_layer unpacked "$@"
 }
 
 # build_installed_layer REFRESH PACKAGE...: every service gets busybox, which alone needs no installation.
@@ -27,9 +27,9 @@ cached_layer() {
   local file maker=$1 inputs=$2 refresh=$3
   shift 3
   IMAGE_KIND=linux IMAGE_PACKAGES=("$@")
-  file=$(cache_dir)/services/layers/$({ printf '%s\n' "$@" | LC_ALL=C sort -u && echo "$inputs" && cat "$RUNTIME/layer.sh"; } | sha256sum | cut -c 1-32).tar
+  file=$(cache_dir)/services/layers/$({ printf '%s\n' "$@" | LC_ALL=C sort -u && echo "$IMAGE_ARCH $inputs" && cat "$RUNTIME/layer.sh"; } | sha256sum | cut -c 1-32).tar
   if [[ -n $refresh || ! -e $file ]]; then
-    ensure "${IMAGE_NEEDS[@]}"
+    ensure_image_needs
     exec 9<&- # the maker takes the lock itself
     ("$maker" "$file")
   fi
@@ -82,7 +82,7 @@ unpack_for_installation() {
 # Prints the folder of a plain Linux guest.
 build_installer() (
   set -e # a command substitution has turned it off
-  choose_image linux --name installer
+  choose_image linux --name installer --arch "$IMAGE_ARCH"
   IMAGE_FOLDER=$(cache_dir)/services/runtimes/$IMAGE_INPUTS
   if image_is_wanted; then make_image; fi
   touch "$IMAGE_FOLDER" # it is in use
@@ -103,8 +103,6 @@ make_layer() {
   local work log
   umask 022
   lock_images
-  [[ $IMAGE_ARCH == riscv64 ]] || IMAGE_CACHE=$(image_cache)/$IMAGE_ARCH IMAGE_KERNEL='' TOOL_PACKAGES=()
-  mkdir -p "$(image_cache)"
   work=$(mktemp -d "$(image_cache)/work.XXXXXX") log=$(image_cache)/tree.log
   remove_at_exit "$work"
   fetch_image_packages "${IMAGE_PACKAGES[@]}"
@@ -112,7 +110,6 @@ make_layer() {
   say "unpacking $(wc -l <"$PLAN") packages"
   make_skeleton "$work/tree"
   rmdir "$work/tree/data"
-  [[ $IMAGE_ARCH != amd64 ]] || ln -s usr/lib64 "$work/tree/lib64"
   run_logged "$log" unpack_packages "$work/tree" || fail_for_step "unpack the packages" "$log"
   add_accounts "$work/tree/etc"
   add_authorities "$work/tree"

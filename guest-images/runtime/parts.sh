@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034  # image.sh and the scripts in ../linux read the variables
 # Builds what a guest with services needs of Debian: the runtime, which is a small Linux guest that runs containers, the
-# translator for amd64, and a layer with the packages of a service. The Java module 'service' makes the guest of them.
+# translator for amd64 programs on riscv64, and a layer with the packages of a service. The Java module 'service' makes the guest of them.
 
 # shellcheck source=offered-modules.sh
 source "$RUNTIME/offered-modules.sh"
@@ -11,30 +11,29 @@ RUNTIME_FILES=(usr/bin/{crun,catatonit} usr/sbin/{nft,dnsmasq}
   'usr/lib/*/lib'{m,cap,seccomp,systemd,yajl,nftables,nftnl,mnl,xtables,jansson,gmp,edit,tinfo,bsd,md}'.so.*'
   'usr/lib/*/lib'{dbus-1,idn2,unistring,netfilter_conntrack,nfnetlink,nettle,hogweed}'.so.*')
 # What is on the container disk, so that a boot reads only what it uses.
-ON_DISK=(usr/bin/{crun,catatonit} usr/sbin usr/lib/{modules,riscv64-linux-gnu})
+ON_DISK=(usr/bin/{crun,catatonit} usr/sbin usr/lib/{modules,'*-linux-gnu'})
 # The modules that reach that disk.
 FIRST_MODULES=(virtio_mmio virtio_blk squashfs)
 
-# build_parts_of_service [--install | --amd64] [--refresh] [--package NAME]...: prints the folder of the runtime, then the file of the layer.
-# With --amd64, the folder has translator.tar, and the packages are for that processor.
+# build_parts_of_service [--install | --translator] [--arch ARCH] [--refresh] [--package NAME]...: prints the folder of the runtime, then
+# the file of the layer. With --translator, the folder has translator.tar.
 build_parts_of_service() {
-  local packages refresh processor=riscv64 builder=build_layer
+  local packages refresh translator='' builder=build_layer
   if [[ ${1-} == --install ]]; then builder=build_installed_layer && shift; fi
-  if [[ ${1-} == --amd64 ]]; then processor=amd64 && shift; fi
+  if [[ ${1-} == --translator ]]; then translator=yes && shift; fi
   choose_image linux --name layer --service none "$@"
   packages=("${IMAGE_PACKAGES[@]}") refresh=$IMAGE_REFRESH
-  choose_image runtime ${refresh:+--refresh}
+  choose_image runtime --arch "$IMAGE_ARCH" ${refresh:+--refresh}
   if image_is_wanted; then
-    ensure "${IMAGE_NEEDS[@]}"
+    ensure_image_needs
     lock_images
     if image_is_wanted; then (make_image); fi
   fi
-  if [[ $processor == amd64 && ! -e $IMAGE_FOLDER/translator.tar ]]; then
-    ensure "${IMAGE_NEEDS[@]}"
+  if [[ -n $translator && ! -e $IMAGE_FOLDER/translator.tar ]]; then
+    ensure_image_needs
     lock_images
     (make_translator)
   fi
-  IMAGE_ARCH=$processor
   touch "$IMAGE_FOLDER" # it is in use
   echo "$IMAGE_FOLDER"
   ((${#packages[@]} == 0)) || "$builder" "$refresh" "${packages[@]}"
@@ -88,7 +87,8 @@ split_runtime() {
     [[ ! -e $1/lib/modules/$module.ko ]] || mv "$1/lib/modules/$module.ko" "$2/guest/first-modules/" # or it is built in
     sed -i "/^$module.ko\$/d" "$1"/usr/lib/vmft/modules-*
   done
-  for path in "${ON_DISK[@]}"; do
+  # shellcheck disable=SC2068  # expand the patterns
+  for path in $(cd "$1" && echo ${ON_DISK[@]}); do
     mv "$1/$path" "$2/disk/tree/$path"
     ln -s "/runtime/$path" "$1/$path"
   done

@@ -102,7 +102,7 @@ build_image() {
     say "$IMAGE_NAME is up to date (--refresh looks for newer packages)"
   else
     refuse_to_replace_used_disk
-    ensure "${IMAGE_NEEDS[@]/riscv/${IMAGE_ARCH/riscv64/riscv}}"
+    ensure_image_needs
     if [[ $IMAGE_KIND == debian ]]; then
       ensure fakeroot e2fsprogs
       prepare_command run # the guest configures its packages
@@ -116,6 +116,11 @@ build_image() {
     make_native
   fi
   describe_image
+}
+
+# An amd64 guest needs no cross compiler.
+ensure_image_needs() {
+  ensure "${IMAGE_NEEDS[@]/riscv/${IMAGE_ARCH/riscv64/riscv}}"
 }
 
 # --- Guests that other commands need ---
@@ -248,10 +253,9 @@ choose_image() {
 # Each architecture has package lists and downloads of its own.
 choose_architecture() {
   IMAGE_CACHE=''
-  case "$IMAGE_KIND $IMAGE_ARCH" in
-    *" riscv64") ;;
-    "runtime amd64") fail 2 "services run only on riscv64; leave out --arch" ;;
-    *" amd64")
+  case $IMAGE_ARCH in
+    riscv64) ;;
+    amd64)
       # shellcheck disable=SC2034  # for packages.sh
       IMAGE_KERNEL=linux-image-cloud-amd64 IMAGE_CACHE=$(image_cache)/amd64-guests
       ;;

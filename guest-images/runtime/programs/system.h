@@ -6,19 +6,19 @@
 #include "text.h"
 
 enum {
-  SYS_dup3 = 24,
-  SYS_fcntl = 25,
-  SYS_ioctl = 29,
-  SYS_statfs = 43,
-  SYS_pipe2 = 59,
-  SYS_ppoll = 73,
-  SYS_signalfd4 = 74,
-  SYS_kill = 129,
-  SYS_rt_sigprocmask = 135,
-  SYS_setsid = 157,
-  SYS_socket = 198,
-  SYS_bind = 200,
-  SYS_execve = 221,
+  SYS_dup3 = BY_ARCHITECTURE(24, 292),
+  SYS_fcntl = BY_ARCHITECTURE(25, 72),
+  SYS_ioctl = BY_ARCHITECTURE(29, 16),
+  SYS_statfs = BY_ARCHITECTURE(43, 137),
+  SYS_pipe2 = BY_ARCHITECTURE(59, 293),
+  SYS_ppoll = BY_ARCHITECTURE(73, 271),
+  SYS_signalfd4 = BY_ARCHITECTURE(74, 289),
+  SYS_kill = BY_ARCHITECTURE(129, 62),
+  SYS_rt_sigprocmask = BY_ARCHITECTURE(135, 14),
+  SYS_setsid = BY_ARCHITECTURE(157, 112),
+  SYS_socket = BY_ARCHITECTURE(198, 41),
+  SYS_bind = BY_ARCHITECTURE(200, 49),
+  SYS_execve = BY_ARCHITECTURE(221, 59),
   SYS_pidfd_open = 434,
 };
 enum { O_NOCTTY = 0400, O_NONBLOCK = 04000, O_CLOEXEC = 02000000, F_SETFL = 4, F_DUPFD_CLOEXEC = 1030, F_SETPIPE_SZ = 1031 };

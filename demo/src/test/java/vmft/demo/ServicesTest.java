@@ -100,7 +100,7 @@ class ServicesTest {
   private static final String AMD64_IMAGE =
       """
       umoci config --image images:box --tag pc --architecture amd64
-      umoci raw add-layer --image images:pc "$("$0" image --parts --amd64 --package busybox-static | tail -n 1)"
+      umoci raw add-layer --image images:pc "$("$0" image --parts --arch amd64 --package busybox-static | tail -n 1)"
       """;
 
   private static final String TOOLS_IMAGE =

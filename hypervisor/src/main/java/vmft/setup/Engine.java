@@ -60,6 +60,11 @@ public enum Engine {
         : Optional.empty();
   }
 
+  /** Whether the processor has all that amd64 needs. It may still fail the self-test. */
+  public static boolean mayRunAmd64() {
+    return SelfTest.missingFeature().isEmpty();
+  }
+
   public RiscvEngine.Factory riscv() {
     return switch (this) {
       case UNICORN -> UnicornEngine::create;

@@ -12,6 +12,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -94,7 +95,8 @@ class PictureInBrowserTest {
         List.of(
             new HostSummary("a", "READY", 19, 0, ""),
             new HostSummary("c", "SILENT", 0, 1, HOSTILE));
-    PictureData.Overview overview = new PictureData.Overview(hosts, List.of("old"), null);
+    PictureData.Overview overview =
+        new PictureData.Overview(hosts, List.of("old"), null, Map.of("db", "amd64"));
     HttpServer server =
         serve(
             () ->
@@ -110,7 +112,9 @@ class PictureInBrowserTest {
       assertThat(browser.evaluate("document.documentElement.scrollHeight").asInt()).isEqualTo(900);
       String topmost =
           "[...document.querySelectorAll('.machine')].sort((a, b) => a.offsetTop - b.offsetTop)[0].innerText";
-      assertThat(browser.evaluate(topmost).asText()).startsWith("db is NOT PROTECTED");
+      assertThat(browser.evaluate(topmost).asText())
+          .startsWith("db is NOT PROTECTED")
+          .contains("amd64");
 
       machines.remove(17);
       WatchedPage.await("a removed machine goes", () -> !browser.text().contains("web17"));

@@ -66,9 +66,7 @@ public final class SelfTest {
 
   /** The result for this process, which is found when it is first needed. */
   private static final class OfThisHost {
-    static final Optional<String> OBSTACLE =
-        missingFeature(X86Assembler.runsHere() ? TranslatingEngine.processorFlags() : "")
-            .or(() -> difference(HostModel.REAL));
+    static final Optional<String> OBSTACLE = missingFeature().or(() -> difference(HostModel.REAL));
   }
 
   private SelfTest() {}
@@ -76,6 +74,11 @@ public final class SelfTest {
   /** One line that says why this host cannot run amd64 machines; empty if it can. */
   public static Optional<String> obstacle() {
     return OfThisHost.OBSTACLE;
+  }
+
+  /** The part of {@link #obstacle} that takes no time. */
+  public static Optional<String> missingFeature() {
+    return missingFeature(X86Assembler.runsHere() ? TranslatingEngine.processorFlags() : "");
   }
 
   /**

@@ -16,6 +16,7 @@ import vmft.core.Program;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.host.records.VolumeSetting;
+import vmft.machine.Architecture;
 import vmft.net.Publication;
 import vmft.service.guest.GuestBuilder;
 import vmft.setup.GuestFolder;
@@ -60,6 +61,14 @@ final class ImageCommand extends Subcommand {
       description = "A port of its machines. Repeatable.")
   private List<String> ports = List.of();
 
+  @Option(
+      names = "--arch",
+      paramLabel = "riscv64|amd64",
+      description = "The architecture of its machines (default: as for 'up').")
+  private Architecture architecture;
+
+  @Mixin private TlsOptions tls;
+
   @Override
   public Integer call() throws InterruptedException {
     if (!services.areGiven()) {
@@ -82,6 +91,8 @@ final class ImageCommand extends Subcommand {
     Path guest =
         services.build(
             own,
+            Optional.ofNullable(architecture),
+            () -> ArchitectureFacts.ofGuest(place, tls.settings(), own),
             new GuestBuilder.Defaults(
                 Optional.ofNullable(memory),
                 Optional.ofNullable(volume).map(Object::toString),

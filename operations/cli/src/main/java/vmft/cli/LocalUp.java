@@ -19,10 +19,12 @@ import vmft.host.commands.ServiceOperator;
 import vmft.host.decisions.UpRequest;
 import vmft.host.files.FolderLock;
 import vmft.host.records.Blueprint;
+import vmft.host.records.MachineRecord;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
 import vmft.local.LocalMachine.State;
+import vmft.machine.Architecture;
 import vmft.net.Publication;
 import vmft.run.Tracing;
 import vmft.tls.TlsSettings;
@@ -193,10 +195,18 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
   /** A machine that is off boots without {@code --new}: no other host can be about to do that. */
   private boolean describe(Registry registry, LocalMachine machine, UpOptions.Order order)
       throws IOException, InterruptedException {
-    boolean off = registry.readMachine(machine.name()).isOff();
-    UpRequest request = off ? order.request().booting(Set.of()) : order.request();
-    return command.describe(
-        registry, machine.name(), new UpOptions.Order(request, order.sources()));
+    MachineRecord before = registry.readMachine(machine.name());
+    UpRequest request = before.isOff() ? order.request().booting(Set.of()) : order.request();
+    Optional<Architecture> next = request.guest().map(Blueprint::architecture);
+    if (next.isPresent() && before.blueprint().isEmpty()) {
+      machine.setArchitecture(next.get());
+    }
+    boolean isUpdate =
+        command.describe(registry, machine.name(), new UpOptions.Order(request, order.sources()));
+    if (next.isPresent() && request.changesArchitecture()) {
+      machine.setArchitecture(next.get());
+    }
+    return isUpdate;
   }
 
   /** Hosts would keep trying, because on a list another one may have the port. */

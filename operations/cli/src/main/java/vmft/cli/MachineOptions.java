@@ -95,7 +95,7 @@ public final class MachineOptions {
       names = "--arch",
       paramLabel = "riscv64|amd64",
       description =
-          "Take the guest for this architecture: with amd64, kv means kv-amd64 (default: that of the guest's kernel).")
+          "Architecture of the machine: with amd64, kv means kv-amd64 (default: that of the guest's kernel; for a new service, $VMFT_ARCH, or riscv64 unless an image needs amd64).")
   private Architecture wanted;
 
   @Option(
@@ -135,9 +135,9 @@ public final class MachineOptions {
     return Files.exists(Guests.resolve(version)) ? version : guest;
   }
 
-  /** Whether --arch asks for this architecture. */
-  public boolean wants(Architecture architecture) {
-    return wanted == architecture;
+  /** What --arch asks for. */
+  Optional<Architecture> wanted() {
+    return Optional.ofNullable(wanted);
   }
 
   /** The guest has just been built. Its folder has the name that was typed. */
@@ -321,7 +321,7 @@ public final class MachineOptions {
     return chosen;
   }
 
-  private Architecture architecture() {
+  Architecture architecture() {
     if (!hasGuest()) {
       if (wanted != null && guest != null) {
         var unused = Guests.existing(guest); // the name of a machine would leave --arch unchecked

@@ -29,7 +29,7 @@ final class PsCommand extends Subcommand {
   @Mixin private TlsOptions tls;
 
   private final Columns table =
-      new Columns("NAME", "STATE", "PRIMARY", "BACKUPS", "SERVICES", "CLIENTS");
+      new Columns("NAME", "STATE", "PRIMARY", "BACKUPS", "SERVICES", "CLIENTS", "ARCH");
 
   @Override
   public Integer call() {
@@ -77,7 +77,7 @@ final class PsCommand extends Subcommand {
   }
 
   private void add(String name, String state) {
-    table.add(name, state, "", "", "", "");
+    table.add(name, state, "", "", "", "", "");
   }
 
   private void add(Checkup checkup, Fleet fleet) {
@@ -91,7 +91,8 @@ final class PsCommand extends Subcommand {
         runs && machine.has(Blueprint::hasServices)
             ? services(checkup.holder().get().services())
             : "",
-        runs ? machine.blueprint().map(it -> checkup.clients(it, fleet)).orElse("") : "");
+        runs ? machine.blueprint().map(it -> checkup.clients(it, fleet)).orElse("") : "",
+        machine.blueprint().map(it -> it.architecture().toString()).orElse(""));
   }
 
   /** How many of them are well. */

@@ -153,7 +153,8 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
           option -> ServiceOptions.isOne(option) || option.longestName().equals("--volume"),
           " cannot be combined with --from: the machine keeps its guest");
     }
-    service.buildFor(options());
+    service.buildFor(
+        options(), () -> ArchitectureFacts.of(LocalMachine.named(options().guestName())));
     Optional<ServiceGuest> services = from == null ? options().services() : Optional.empty();
     if (services.isEmpty() && volume != null) {
       throw VmftException.badInput(
@@ -190,6 +191,8 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
         kept.check(volume, !guest.routed());
       }
       VolumeSetting used = volume != null ? volume : kept.setting().orElse(guest.volume());
+      machine.requireArchitecture(options().architecture());
+      machine.setArchitecture(options().architecture());
       kept.prepare(used);
       machine.announce(LocalMachine.Owner.Kind.OTHER);
       options().addBootArguments("vmft.once vmft.volume=" + used.path());

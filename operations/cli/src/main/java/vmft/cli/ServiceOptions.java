@@ -1,21 +1,19 @@
 package vmft.cli;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -29,6 +27,7 @@ import vmft.core.VmftException;
 import vmft.host.records.VolumeSetting;
 import vmft.machine.Architecture;
 import vmft.service.Application;
+import vmft.service.ArchitectureChoice;
 import vmft.service.Launch;
 import vmft.service.Mount;
 import vmft.service.Progress;
@@ -45,9 +44,6 @@ final class ServiceOptions {
    * first one.
    */
   static final String COMMAND = "What the service runs (default: the command of its image).";
-
-  /** An ELF file's header, up to its processor. */
-  private static final int ELF_START_BYTES = 20;
 
   @Option(
       names = "--package",
@@ -141,12 +137,9 @@ final class ServiceOptions {
   }
 
   /** Builds the guest, if the command describes a service, and lets the machine use it. */
-  void buildFor(MachineOptions machine) throws InterruptedException {
+  void buildFor(MachineOptions machine, ArchitectureFacts.Inquiry facts)
+      throws InterruptedException {
     if (areGiven()) {
-      if (machine.wants(Architecture.AMD64)) {
-        refuse(
-            "--arch amd64 cannot be combined with a service; leave it out, and amd64 images run translated on riscv64");
-      }
       spec.commandLine().getParseResult().matchedOptions().stream()
           .filter(MachineOptions::isFile)
           .findFirst()
@@ -155,12 +148,18 @@ final class ServiceOptions {
                   refuse(
                       it.longestName()
                           + " cannot be combined with a service, which brings its own Linux"));
-      machine.useGuest(build(machine.guest(), GuestBuilder.Defaults.USUAL));
+      machine.useGuest(
+          build(machine.guest(), machine.wanted(), facts, GuestBuilder.Defaults.USUAL));
     }
   }
 
   /** Returns the folder of the guest. */
-  Path build(String name, GuestBuilder.Defaults defaults) throws InterruptedException {
+  Path build(
+      String name,
+      Optional<Architecture> wanted,
+      ArchitectureFacts.Inquiry facts,
+      GuestBuilder.Defaults defaults)
+      throws InterruptedException {
     if (name == null || !name.matches("\\w[\\w.-]{0,62}")) {
       refuse(
           "expected a name of up to 63 letters, digits and _.- first, as in %s shop --container IMAGE"
@@ -171,8 +170,10 @@ final class ServiceOptions {
     Path folder = UserFolders.cache(System.getenv()).resolve("services");
     Screen progress = new Screen(spec.commandLine().getErr());
     Application application = application(progress);
+    ArchitectureChoice choice = choose(name, wanted, facts.ask(), application);
     try (BuildCache cache = new BuildCache(folder, progress)) {
-      Path guest = new GuestBuilder(cache, progress).build(name, application, defaults, refresh);
+      Path guest =
+          new GuestBuilder(cache, progress).build(name, application, choice, defaults, refresh);
       progress.finish();
       return guest;
     } catch (IOException e) {
@@ -181,6 +182,31 @@ final class ServiceOptions {
           "cannot build the guest in %s: %s".formatted(folder, FileProblem.of(e)),
           e);
     }
+  }
+
+  ArchitectureChoice choose(
+      String name,
+      Optional<Architecture> wanted,
+      ArchitectureFacts facts,
+      Application application) {
+    // Only 'up' has that option. A guest of 'image' replaces no machine yet.
+    boolean changes =
+        spec.userObject() instanceof ImageCommand
+            || spec.commandLine()
+                .getParseResult()
+                .hasMatchedOption(ArchitectureChoice.CHANGE_OPTION);
+    return ArchitectureChoice.of(
+        new ArchitectureChoice.Situation(
+            name,
+            wanted.map(ArchitectureFacts::processor),
+            changes,
+            Optional.ofNullable(System.getenv(ArchitectureChoice.VARIABLE))
+                .filter(it -> !it.isEmpty())
+                .map(it -> checked(ArchitectureChoice.VARIABLE, it, Architecture::of))
+                .map(ArchitectureFacts::processor),
+            facts.existing(),
+            facts.obstacle()),
+        application);
   }
 
   Application application(Progress progress) {
@@ -283,16 +309,12 @@ final class ServiceOptions {
     return mounts;
   }
 
-  /** In the guest, these mistakes would give riddles. A missing program may come from a package. */
+  /** In the guest, this mistake would give a riddle. A missing program may come from a package. */
   private static void checkProgram(Path program) {
     if (!Files.isRegularFile(program)) {
       return;
     }
-    try (InputStream content = Files.newInputStream(program)) {
-      String start = HexFormat.of().formatHex(content.readNBytes(ELF_START_BYTES));
-      if (start.startsWith("7f454c46") && !start.matches("7f454c4602.*f300")) {
-        refuse(program + " is built for another processor; the machine needs linux/riscv64");
-      }
+    try {
       if (!PosixFilePermissions.toString(Files.getPosixFilePermissions(program)).contains("x")) {
         refuse(
             "%s is not executable; type chmod +x %1$s, or name its interpreter first"
@@ -303,7 +325,7 @@ final class ServiceOptions {
     }
   }
 
-  private static String checked(String option, String value, UnaryOperator<String> check) {
+  private static <T> T checked(String option, String value, Function<String, T> check) {
     try {
       return check.apply(value);
     } catch (IllegalArgumentException e) {

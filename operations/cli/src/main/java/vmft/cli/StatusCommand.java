@@ -242,6 +242,10 @@ final class StatusCommand extends Subcommand {
       } else if (checkup.holder().isPresent()) {
         checkup.promise().ifPresent(it -> println("  " + it.sentence()));
       }
+      checkup
+          .machine()
+          .blueprint()
+          .ifPresent(it -> println("  architecture: " + it.architecture()));
       Optional<String> images =
           checkup.machine().blueprint().flatMap(it -> it.get(Setting.SERVICES));
       images.stream()

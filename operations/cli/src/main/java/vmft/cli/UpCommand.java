@@ -24,7 +24,9 @@ import vmft.host.commands.ServiceOperator;
 import vmft.host.files.Blueprints;
 import vmft.host.loops.Poll;
 import vmft.host.records.Blueprint;
+import vmft.host.records.Fleet;
 import vmft.local.LocalMachine;
+import vmft.service.ArchitectureChoice;
 
 /** Describes a machine at the arbiter, and takes this host's steps for it unless it is detached. */
 @Command(
@@ -64,6 +66,15 @@ class UpCommand extends AgentCommand {
 
   @Override
   public Integer call() throws InterruptedException {
+    if (isGiven(ArchitectureChoice.CHANGE_OPTION)) {
+      if (options().wanted().isEmpty()) {
+        throw VmftException.badInput(
+            "--change-arch needs --arch, as in --arch amd64 --change-arch");
+      }
+      note(
+          Program.named(
+              "WARNING: a database's files may depend on the architecture, because the sign of char differs. Keep a dump of it, and rebuild its indexes afterwards. ./vmft rollback does not undo this"));
+    }
     if (ThisHost.list(options().tls()).isEmpty()) {
       return onThisComputer(false, Optional.empty());
     }
@@ -77,7 +88,11 @@ class UpCommand extends AgentCommand {
               " is for the replica of this command, so it cannot be combined with --detach; see ./vmft host --help"));
     }
     var unused = settings(); // refuses wrong values before anything changes
-    service.buildFor(options());
+    service.buildFor(
+        options(),
+        () ->
+            ArchitectureFacts.of(
+                ListedHosts.with(options().tls(), this::read), upOptions.name(options())));
     watchStdin();
     return ListedHosts.with(options().tls(), this::up);
   }
@@ -86,7 +101,7 @@ class UpCommand extends AgentCommand {
     String name = upOptions.name(options());
     options().useMac(Blueprints.macOf(registry.hosts().machine(name)));
     if (options().services().filter(it -> upOptions.takesPortsOf(it, givenNetwork())).isPresent()) {
-      keepAddress(registry, name);
+      read(registry).machine(name).blueprint().ifPresent(upOptions::keepAddressOf);
     }
     UpOptions.Order order = order(false);
     upOptions.refusePortsOf(registry.hosts());
@@ -109,18 +124,12 @@ class UpCommand extends AgentCommand {
     return ExitStatus.OK.code();
   }
 
-  private void keepAddress(Registry registry, String name)
-      throws IOException, InterruptedException {
+  private Fleet read(Registry registry) throws IOException, InterruptedException {
     if (upOptions.detaches()) {
       HostService.requireRunning(registry.hosts());
     }
-    RemoteCluster.run(
-            registry,
-            events().sink()::note,
-            it -> Poll.readBeforeCommand(it, !upOptions.detaches()))
-        .machine(name)
-        .described()
-        .ifPresent(it -> upOptions.keepAddressOf(it.blueprint()));
+    return RemoteCluster.run(
+        registry, events().sink()::note, it -> Poll.readBeforeCommand(it, !upOptions.detaches()));
   }
 
   final UpOptions.Order order(boolean local) {
@@ -173,7 +182,8 @@ class UpCommand extends AgentCommand {
     }
     var unused = settings(); // refuses wrong values before anything starts
     OutputFiles.requireOwn(typed());
-    service.buildFor(options());
+    service.buildFor(
+        options(), () -> ArchitectureFacts.of(LocalMachine.named(upOptions.name(options()))));
     LocalMachine machine = LocalMachine.named(upOptions.name(options()));
     if (!options().hasGuest() && !machine.keepsHosts() && machine.owner().isEmpty()) {
       if (machine.exists()) {
@@ -181,6 +191,9 @@ class UpCommand extends AgentCommand {
             "%s has only its volume; repeat the whole command that has started it", machine.name());
       }
       var unusedFiles = options().files(); // says which guests there are
+    }
+    if (options().services().isPresent() && !isGiven(ArchitectureChoice.CHANGE_OPTION)) {
+      machine.requireArchitecture(options().architecture());
     }
     if (givenNetwork().hasNetwork()) { // other machines may be in that network
       options().useMac(Blueprints.macOf(MachineId.create(machine.name())));

@@ -33,6 +33,7 @@ import vmft.protocol.Roster;
 import vmft.run.Disks;
 import vmft.run.MachineOffer.Services;
 import vmft.run.Ports;
+import vmft.service.ArchitectureChoice;
 import vmft.store.SnapshotFile;
 import vmft.tls.Hosts;
 
@@ -134,6 +135,13 @@ final class UpOptions {
           "Boot the machine if it is off, stopped or lost. It keeps its disk, and every setting that"
               + " no option replaces.")
   private boolean anew;
+
+  @Option(
+      names = ArchitectureChoice.CHANGE_OPTION,
+      description =
+          "Let a machine with services get the architecture of --arch. It keeps its volume, whose"
+              + " databases may need a dump and a restore.")
+  private boolean changesArchitecture;
 
   @Option(
       names = "--discard-memory",
@@ -328,7 +336,8 @@ final class UpOptions {
                 discardsMemory,
                 Set.copyOf(discardedDisks),
                 content != null)
-            .withBackups(backups(local)),
+            .withBackups(backups(local))
+            .changingArchitecture(changesArchitecture),
         new Operator.Sources(files, image, machine.separateDisk()));
   }
 

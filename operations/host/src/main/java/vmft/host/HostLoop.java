@@ -37,6 +37,7 @@ import vmft.host.records.Setting;
 import vmft.net.tap.Greeter;
 import vmft.net.tap.HostNetwork;
 import vmft.run.Ports;
+import vmft.setup.Engine;
 import vmft.tas.raft.HostArbiter;
 import vmft.tls.Hosts;
 import vmft.watch.WatchPages.Published;
@@ -57,6 +58,9 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   private static final long MEMORY_STEP_MIB = 128;
 
   /** Between two searches for copies that are set aside. */
+  private static final HostFacts.Amd64 AMD64 =
+      Engine.mayRunAmd64() ? HostFacts.Amd64.YES : HostFacts.Amd64.NO;
+
   private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /** Between two attempts to let another host lead the arbiter. */
@@ -220,7 +224,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
         arbiter.fault().isPresent(),
         files.map(ChannelServer::port).orElse(0),
         HostNetwork.mayShareCard() ? OwnAddress.Support.YES : OwnAddress.Support.LACKS_RIGHTS,
-        arbiter.hasClone());
+        arbiter.hasClone(),
+        AMD64);
   }
 
   private synchronized long setAside() {

@@ -27,6 +27,7 @@ import vmft.core.VmftException;
 import vmft.host.HostService;
 import vmft.host.files.FolderLock;
 import vmft.host.files.MachineFolder;
+import vmft.machine.Architecture;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
 import vmft.trace.TraceException;
@@ -40,6 +41,7 @@ import vmft.trace.TraceException;
  * command      the owner's process number and kind
  * clients      locked by commands that need the hosts, so that these do not end meanwhile
  * volume.img   see LocalVolume
+ * architecture of the guest that has last used the volume; without it, riscv64
  * logs/
  * hosts/a/     list, arbiter and machine folder of one host; also b and c
  * hosts/options, hosts/state, and the files of CrashWatch
@@ -106,6 +108,34 @@ public record LocalMachine(String name, Path path) {
   /** Whether it runs, or has left anything that a later command could use. */
   public boolean exists() {
     return volume().exists() || keepsHosts() || owner().isPresent();
+  }
+
+  /** Empty unless it exists. */
+  public Optional<Architecture> architecture() {
+    return Optional.of(lastArchitecture()).filter(it -> exists());
+  }
+
+  private Architecture lastArchitecture() {
+    return read(path.resolve("architecture"))
+        .flatMap(it -> constant(Architecture.values(), it))
+        .orElse(Architecture.RISCV64);
+  }
+
+  /** Refuses a guest that would find the data of the other architecture on the volume. */
+  public void requireArchitecture(Architecture ofGuest) {
+    if (volume().exists() && lastArchitecture() != ofGuest) {
+      throw VmftException.badInput(
+          Program.named(
+              "%s keeps its architecture, and this guest is %s; choose another name, or move its volume with ./vmft up --change-arch"),
+          name,
+          ofGuest);
+    }
+  }
+
+  public void setArchitecture(Architecture architecture) throws IOException {
+    if (architecture != lastArchitecture()) {
+      write(path.resolve("architecture"), architecture.name());
+    }
   }
 
   public LocalVolume volume() {

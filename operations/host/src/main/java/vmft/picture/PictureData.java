@@ -2,6 +2,7 @@ package vmft.picture;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
+import java.util.Map;
 import vmft.host.decisions.HostSummary;
 
 /**
@@ -23,8 +24,13 @@ public record PictureData(long time, String title, List<Machine> machines, Overv
    * @param stopped the names of the machines that need no alarm, because an operator has stopped
    *     them
    * @param warning why the hosts are unknown
+   * @param architectures of the machines, by name
    */
-  public record Overview(List<HostSummary> hosts, List<String> stopped, String warning) {}
+  public record Overview(
+      List<HostSummary> hosts,
+      List<String> stopped,
+      String warning,
+      Map<String, String> architectures) {}
 
   /**
    * A protected machine, or one that should be.

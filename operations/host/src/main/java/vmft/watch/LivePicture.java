@@ -2,8 +2,10 @@ package vmft.watch;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
 import vmft.event.Event;
@@ -24,6 +26,8 @@ final class LivePicture {
     String title = !good ? "✕ NOT PROTECTED" : machines.isEmpty() ? "vmft" : "✓ protected";
     List<String> stopped =
         machines.stream().filter(MachineHistory::isStopped).map(MachineHistory::name).toList();
+    Map<String, String> architectures = new TreeMap<>();
+    machines.forEach(it -> it.architecture().ifPresent(own -> architectures.put(it.name(), own)));
     return new PictureData(
         System.currentTimeMillis(),
         title,
@@ -32,7 +36,7 @@ final class LivePicture {
             .map(
                 it ->
                     new PictureData.Overview(
-                        it.hosts(), stopped, it.answers() ? null : it.unknown()))
+                        it.hosts(), stopped, it.answers() ? null : it.unknown(), architectures))
             .orElse(null));
   }
 

@@ -219,6 +219,13 @@ public final class MachineHistory {
     return checkup != null && checkup.health().level() == Health.Level.STOPPED;
   }
 
+  /** Empty unless the arbiter knows the machine. */
+  Optional<String> architecture() {
+    return Optional.ofNullable(checkup)
+        .flatMap(it -> it.machine().blueprint())
+        .map(it -> it.architecture().toString());
+  }
+
   /** A line for each service that is down, or one if that is unknown. */
   List<String> servicesDown() {
     if (isStopped() || !answers() || last == null) {

@@ -334,9 +334,9 @@
   const PARTS = { takeover, log, proof, events };
   const STYLES = { takeover: "steps", log: "steps", proof: "checks", events: "" };
 
-  function whereItRuns({ replicas = [] }) {
+  function whereItRuns({ replicas = [], architecture }) {
     const on = (role) => replicas.filter((it) => it.role === role).map((it) => it.host).join(" and ");
-    return [on("live") && `on ${on("live")}`, on("backup") && `backup on ${on("backup")}`].filter(Boolean).join(", ");
+    return [on("live") && `on ${on("live")}`, on("backup") && `backup on ${on("backup")}`, architecture].filter(Boolean).join(", ");
   }
 
   function machineView(name) {
@@ -419,7 +419,11 @@
         document.getElementById("machines").insertBefore(views.get(machine.name).element, views.get(next?.name)?.element ?? null);
       }
       const view = views.get(machine.name);
-      view.update({ ...machine, stopped: data.overview?.stopped.includes(machine.name) });
+      view.update({
+        ...machine,
+        stopped: data.overview?.stopped.includes(machine.name),
+        architecture: data.overview?.architectures?.[machine.name],
+      });
       view.seen = data.time;
     }
     for (const [name, view] of views) {

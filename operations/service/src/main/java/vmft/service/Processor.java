@@ -2,10 +2,9 @@ package vmft.service;
 
 import java.util.Locale;
 
-/** What the programs of an image are built for. The first is preferred. */
+/** The architecture of an image or of a machine. Only riscv64 can translate the other one. */
 public enum Processor {
   RISCV64,
-  /** Needs the translator; see {@code guest-images/runtime/parts.sh}. */
   AMD64;
 
   /**
@@ -15,11 +14,17 @@ public enum Processor {
   public static final String TRANSLATED =
       "translated from amd64, 5 to 20 times slower than riscv64";
 
-  public String architecture() {
-    return name().toLowerCase(Locale.ROOT);
+  public Processor other() {
+    return this == RISCV64 ? AMD64 : RISCV64;
   }
 
   public String platform() {
-    return "linux/" + architecture();
+    return "linux/" + this;
+  }
+
+  /** As Docker and Debian call it. */
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
   }
 }

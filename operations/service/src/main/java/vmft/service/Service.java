@@ -22,6 +22,11 @@ public record Service(
   public sealed interface Source {
     /** Where the operator has named it, for messages. */
     String origin();
+
+    /** What a Compose file or a Dockerfile asks for. */
+    default Optional<Processor> platform() {
+      return Optional.empty();
+    }
   }
 
   /** Debian's packages with their dependencies, on top of busybox. */
@@ -38,7 +43,13 @@ public record Service(
    * @param reference a name in a registry, an OCI folder or an archive
    * @param folder that relative paths start from
    */
-  public record Container(String reference, Path folder, String origin) implements Source {}
+  public record Container(
+      String reference, Path folder, Optional<Processor> platform, String origin)
+      implements Source {
+    public Container(String reference, Path folder, String origin) {
+      this(reference, folder, Optional.empty(), origin);
+    }
+  }
 
   /**
    * An image that is built on this host.
@@ -46,13 +57,12 @@ public record Service(
    * @param context an absolute path, or the URL of a repository
    * @param dockerfile its text, unless the options name a file
    * @param options that buildah, podman and docker all take. Their values may be secrets
-   * @param processor to try first
    */
   public record Build(
       String context,
       Optional<String> dockerfile,
       List<String> options,
-      Processor processor,
+      Optional<Processor> platform,
       String origin)
       implements Source {
     @Override

@@ -142,7 +142,8 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
         false,
         node.witness ? 0 : 7500,
         OwnAddress.Support.YES,
-        false);
+        false,
+        HostFacts.Amd64.YES);
   }
 
   @Override

@@ -28,6 +28,9 @@ record Transcendental(List<Real> results) {
   private static final int DOWN = 1;
   private static final int UP = 2;
 
+  /** Brings the exponent back into its range, for the handler of an unmasked exception. */
+  private static final int WRAP = 3 << 13;
+
   /** Bits that count beyond the significand. Those after them are noise of the series. */
   private static final int GUARD_BITS = 24;
 
@@ -174,10 +177,15 @@ record Transcendental(List<Real> results) {
 
   /** Stores a result in a register. Returns its bits for the status word. */
   private static int round(Real value, Cpu cpu, int register) {
+    int natural = value.magnitude() - 1 + BIAS;
+    int beyond = natural < 1 ? UNDERFLOW : natural >= MAX_EXPONENT ? OVERFLOW : 0;
+    if ((beyond & ~cpu.get(Reg.FCW)) != 0) {
+      return beyond | round(value.timesTwoTo(beyond == OVERFLOW ? -WRAP : WRAP), cpu, register);
+    }
     int mode = (int) cpu.get(Reg.FCW) >> ROUNDING_SHIFT & 3;
     boolean isNegative = value.signum() < 0;
     boolean roundsAway = mode == (isNegative ? DOWN : UP);
-    int exponent = Math.max(1, value.magnitude() - 1 + BIAS);
+    int exponent = Math.max(1, natural);
     BigInteger guarded =
         value.abs().in(exponent - BIAS - 63 - GUARD_BITS - 1).add(BigInteger.ONE).shiftRight(1);
     int rest = guarded.intValue() & (1 << GUARD_BITS) - 1;

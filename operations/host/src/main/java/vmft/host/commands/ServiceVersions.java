@@ -41,9 +41,11 @@ record ServiceVersions(MachineFolder folder, Blueprint present) {
     return folder.versions(present).resolve("guest");
   }
 
-  /** The newest one with another guest than the present one. */
+  /** The newest one with another guest than the present one, and with its architecture. */
   Optional<Blueprint> previous() throws IOException {
-    return all().filter(this::isOther).findFirst();
+    return all()
+        .filter(it -> isOther(it) && it.architecture() == present.architecture())
+        .findFirst();
   }
 
   private Stream<Blueprint> all() throws IOException {

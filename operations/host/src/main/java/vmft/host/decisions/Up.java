@@ -28,6 +28,7 @@ import vmft.host.records.MachineState;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Setting;
 import vmft.host.records.VolumeSetting;
+import vmft.machine.Architecture;
 
 /**
  * Decides the {@link Change} of {@code vmft up}.
@@ -213,15 +214,24 @@ public record Up(
   }
 
   private boolean changesArchitecture(Blueprint old, boolean takesGuest) {
-    return request.applyTo(old, takesGuest).isAmd64() != old.isAmd64()
-        || (takesGuest && request.guest().orElse(old).isAmd64() != old.isAmd64());
+    Blueprint next = request.applyTo(old, takesGuest);
+    Blueprint guest = takesGuest ? request.guest().orElse(old) : old;
+    // Only the volume of services has nothing but data.
+    boolean may = request.changesArchitecture() && old.hasServices() && next.hasServices();
+    return next.architecture() != guest.architecture()
+        || (next.architecture() != old.architecture() && !may);
   }
 
   /** The data on a machine's disk may depend on the architecture. */
   private Refuse otherArchitecture(Blueprint old) {
     return new Refuse(
-        "%s is %s machine, and keeps its architecture; choose another --name, or remove it first"
-            .formatted(name(), old.isAmd64() ? "an amd64" : "a riscv64"));
+        "%s is %s machine, and keeps its architecture; choose another --name, or %s"
+            .formatted(
+                name(),
+                old.architecture() == Architecture.AMD64 ? "an amd64" : "a riscv64",
+                old.hasServices() && !request.changesArchitecture()
+                    ? "add --change-arch"
+                    : "remove it first"));
   }
 
   /** Whether {@code --new} has anything to replace, or the machine continues by itself. */
@@ -395,6 +405,13 @@ public record Up(
               + " use --volume instead");
     }
     Blueprint parts = next.blueprint();
+    if (parts.architecture() == Architecture.AMD64
+        && !machine.has(it -> it.architecture() == Architecture.AMD64)
+        && fleet.hostBeforeAmd64().isPresent()) {
+      return new Refuse(
+          "%s runs release 1.1 or earlier, which has no amd64; upgrade that host first, or use --arch riscv64"
+              .formatted(fleet.hostBeforeAmd64().get()));
+    }
     if (parts.isDurable() && (parts.hasSeparateDisks() || parts.sharedDisk().isPresent())) {
       return new Refuse(
           "--durable cannot be combined with a disk on a server, which a recovery could not take"

@@ -21,6 +21,7 @@ import vmft.host.records.Setting;
  * @param restores whether a file replaces the content of the volume
  * @param stocked other hosts that have been given the guest
  * @param backups how many the machine should have; 0 for as many as before
+ * @param changesArchitecture whether a machine with services may get a guest of the other one
  */
 public record UpRequest(
     Map<Setting, String> given,
@@ -31,7 +32,8 @@ public record UpRequest(
     Set<String> discardedDisks,
     boolean restores,
     Set<String> stocked,
-    int backups) {
+    int backups,
+    boolean changesArchitecture) {
   /** As it is typed. */
   public UpRequest(
       Map<Setting, String> given,
@@ -41,23 +43,56 @@ public record UpRequest(
       boolean discardsMemory,
       Set<String> discardedDisks,
       boolean restores) {
-    this(given, guest, detach, anew, discardsMemory, discardedDisks, restores, Set.of(), 0);
+    this(given, guest, detach, anew, discardsMemory, discardedDisks, restores, Set.of(), 0, false);
   }
 
   /** The same request for a machine that has powered off, after these hosts have got the guest. */
   public UpRequest booting(Set<String> hosts) {
     return new UpRequest(
-        given, guest, detach, true, discardsMemory, discardedDisks, restores, hosts, backups);
+        given,
+        guest,
+        detach,
+        true,
+        discardsMemory,
+        discardedDisks,
+        restores,
+        hosts,
+        backups,
+        changesArchitecture);
   }
 
   /** The same request once the run that {@code --new} meant has been replaced or continued. */
   public UpRequest lapsed() {
-    return new UpRequest(given, guest, detach, false, false, Set.of(), false, Set.of(), backups);
+    return new UpRequest(
+        given, guest, detach, false, false, Set.of(), false, Set.of(), backups, false);
   }
 
   public UpRequest withBackups(int count) {
     return new UpRequest(
-        given, guest, detach, anew, discardsMemory, discardedDisks, restores, stocked, count);
+        given,
+        guest,
+        detach,
+        anew,
+        discardsMemory,
+        discardedDisks,
+        restores,
+        stocked,
+        count,
+        changesArchitecture);
+  }
+
+  public UpRequest changingArchitecture(boolean changes) {
+    return new UpRequest(
+        given,
+        guest,
+        detach,
+        anew,
+        discardsMemory,
+        discardedDisks,
+        restores,
+        stocked,
+        backups,
+        changes);
   }
 
   /** Whether this host has a guest of the machine's name that is not the machine's. */
@@ -119,11 +154,15 @@ public record UpRequest(
   public Blueprint applyTo(Blueprint old, boolean takesGuest) {
     Blueprint base = takesGuest ? guest.orElse(old) : old;
     Map<Setting, String> settings = new TreeMap<>(base.settings());
+    Set<Setting> chosen = new TreeSet<>(old.chosen());
+    if (base.architecture() != old.architecture()) {
+      chosen.removeAll(Set.of(Setting.CPU, Setting.ENGINE));
+    }
     old.settings()
         .forEach(
             (setting, value) -> {
               if (setting != Setting.GUEST
-                  && (old.chosen().contains(setting) || setting == Setting.VOLUME)) {
+                  && (chosen.contains(setting) || setting == Setting.VOLUME)) {
                 settings.put(setting, value);
               }
             });
@@ -142,7 +181,6 @@ public record UpRequest(
       settings.computeIfPresent(
           Setting.APPEND, (key, typed) -> SearchDomains.add(typed, SearchDomains.of(origin)));
     }
-    Set<Setting> chosen = new TreeSet<>(old.chosen());
     chosen.addAll(given.keySet());
     return new Blueprint(old.life(), old.formerLives(), base.files(), settings, chosen);
   }

@@ -145,10 +145,8 @@ public final class Blueprints {
    */
   public static Optional<Obstacle> processorObstacle(
       Blueprint blueprint, Function<Architecture, Optional<String>> obstacles) {
-    return Stream.of(MachineConfig.Cpu.values())
-        .filter(cpu -> Words.of(cpu).equals(text(blueprint, Setting.CPU)))
-        .findFirst()
-        .flatMap(cpu -> obstacles.apply(cpu.architecture()))
+    return obstacles
+        .apply(blueprint.architecture())
         .map(why -> new Obstacle(Obstacle.Kind.PROCESSOR, why));
   }
 

@@ -9,7 +9,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import vmft.device.Words;
 import vmft.json.Json;
+import vmft.machine.Architecture;
+import vmft.machine.MachineConfig;
 import vmft.nbd.NbdUri;
 import vmft.net.Publication;
 import vmft.net.address.IpAddress;
@@ -121,8 +124,12 @@ public record Blueprint(
     return get(Setting.VOLUME).map(VolumeSetting::parse);
   }
 
-  public boolean isAmd64() {
-    return get(Setting.CPU).filter("x86-64-v3"::equals).isPresent();
+  public Architecture architecture() {
+    return Stream.of(MachineConfig.Cpu.values())
+        .filter(cpu -> Words.of(cpu).equals(settings.get(Setting.CPU)))
+        .map(MachineConfig.Cpu::architecture)
+        .findFirst()
+        .orElse(Architecture.RISCV64);
   }
 
   /** Such a machine can be told to power off, and {@code vmft up} may replace its guest. */

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import vmft.channel.HostAndPort;
 import vmft.core.Checksum;
@@ -217,12 +218,27 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
 
   /** A host of release 1.0.0 or earlier. It would overlook a second backup and its copy. */
   public Optional<String> oldHost() {
+    return hostWith(it -> it.addresses() == OwnAddress.Support.OLD_RELEASE);
+  }
+
+  /** A host of release 1.1 or earlier, which knows only riscv64. */
+  public Optional<String> hostBeforeAmd64() {
+    return hostWith(it -> it.amd64() == HostFacts.Amd64.OLD_RELEASE);
+  }
+
+  /** Why a new machine should not be amd64 unless the operator insists. */
+  public Optional<String> obstacleToAmd64() {
+    return hostBeforeAmd64()
+        .map(it -> it + " runs release 1.1 or earlier")
+        .or(
+            () ->
+                hostWith(it -> it.amd64() == HostFacts.Amd64.NO && !it.witness())
+                    .map(it -> it + " cannot run amd64"));
+  }
+
+  private Optional<String> hostWith(Predicate<HostFacts> fact) {
     return hosts.stream()
-        .filter(
-            host ->
-                host.facts()
-                    .filter(it -> it.addresses() == OwnAddress.Support.OLD_RELEASE)
-                    .isPresent())
+        .filter(host -> host.facts().filter(fact).isPresent())
         .map(HostRecord::name)
         .findFirst();
   }

@@ -19,6 +19,7 @@ import vmft.channel.HostAndPort;
  *     it neither offers nor fetches any
  * @param addresses whether its replicas can have an address without a bridge
  * @param hasClone whether another computer runs under its name
+ * @param amd64 whether it can run such machines
  */
 public record HostFacts(
     boolean votes,
@@ -31,7 +32,17 @@ public record HostFacts(
     boolean arbiterDiskSick,
     int filesPort,
     OwnAddress.Support addresses,
-    boolean hasClone) {
+    boolean hasClone,
+    Amd64 amd64) {
+  /** Whether a host can run amd64 machines. */
+  public enum Amd64 {
+    YES,
+    /** Its processor lacks something. */
+    NO,
+    /** Release 1.1 or earlier. */
+    OLD_RELEASE
+  }
+
   /** How often a host repeats its record. */
   public static final Duration PERIOD = Duration.ofSeconds(2);
 
@@ -51,6 +62,7 @@ public record HostFacts(
             .put("aside", setAside == 0 ? "" : setAside)
             .put("arbiter", arbiterDiskSick ? "sick" : "")
             .put("clone", hasClone ? 1 : "")
+            .put("amd64", amd64 == Amd64.OLD_RELEASE ? "" : amd64 == Amd64.YES ? "yes" : "no")
             .put("files", filesPort == 0 ? "" : filesPort)
             .put(
                 "addresses",
@@ -80,6 +92,11 @@ public record HostFacts(
           case "" -> OwnAddress.Support.OLD_RELEASE;
           default -> OwnAddress.Support.LACKS_RIGHTS;
         },
-        fields.number("clone") > 0);
+        fields.number("clone") > 0,
+        switch (fields.get("amd64")) {
+          case "yes" -> Amd64.YES;
+          case "" -> Amd64.OLD_RELEASE;
+          default -> Amd64.NO;
+        });
   }
 }

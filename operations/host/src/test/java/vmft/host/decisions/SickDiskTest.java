@@ -38,7 +38,8 @@ class SickDiskTest {
             false,
             0,
             OwnAddress.Support.YES,
-            false);
+            false,
+            HostFacts.Amd64.YES);
     at.write(at.records.host(at.fleet().host(host).orElseThrow(), facts));
   }
 

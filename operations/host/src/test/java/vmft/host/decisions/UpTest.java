@@ -3,6 +3,7 @@ package vmft.host.decisions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Setting;
 import vmft.host.records.Situation;
+import vmft.machine.Architecture;
 
 class UpTest {
   private static final UpRequest NEW = Situation.request(Map.of(), true);
@@ -147,6 +149,39 @@ class UpTest {
     Change.Boot boot = (Change.Boot) off.up("a", false, NEW);
 
     assertThat(boot.next().blueprint().get(Setting.GUEST)).contains("chosen");
+  }
+
+  private static final Map<Setting, String> SERVICES =
+      Map.of(Setting.VOLUME, "/data:1G", Setting.SERVICES, "main=db");
+
+  private static UpRequest forAmd64(Map<Setting, String> settings) {
+    Map<Setting, String> given = new HashMap<>(settings);
+    given.putAll(Map.of(Setting.CPU, "x86-64-v3", Setting.GUEST, "other"));
+    return Situation.request(given, true);
+  }
+
+  @Test
+  void onlyServicesMoveToAmd64AndOnlyOnRequest() {
+    Situation lost = Situation.protectedWith(SERVICES).runsOn("a").passes(60);
+    Change.Boot boot =
+        (Change.Boot) lost.up("a", false, forAmd64(SERVICES).changingArchitecture(true));
+
+    assertThat(boot.next().blueprint().architecture()).isEqualTo(Architecture.AMD64);
+    assertThat(boot.copies()).containsExactly(new Copy("a", "disk"));
+    assertThat(refusal(lost.up("a", false, forAmd64(SERVICES)))).contains("add --change-arch");
+    Situation plain = Situation.protectedWith(Situation.VOLUME).runsOn("a").passes(60);
+    assertThat(refusal(plain.up("a", false, forAmd64(Situation.VOLUME).changingArchitecture(true))))
+        .contains("remove it first");
+  }
+
+  @Test
+  void noMachineBecomesAmd64WhileAHostIsOlder() {
+    Situation at = new Situation();
+    at.old.add("c");
+
+    assertThat(refusal(at.passes(1).up("a", false, forAmd64(SERVICES))))
+        .startsWith("c runs release 1.1 or earlier");
+    assertThat(at.fleet().obstacleToAmd64()).contains("c runs release 1.1 or earlier");
   }
 
   @Test

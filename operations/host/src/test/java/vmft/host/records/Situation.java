@@ -145,7 +145,8 @@ public final class Situation {
         false,
         gateway.isEmpty() ? 0 : 7500,
         old.contains(host) ? OwnAddress.Support.OLD_RELEASE : OwnAddress.Support.YES,
-        false);
+        false,
+        old.contains(host) ? HostFacts.Amd64.OLD_RELEASE : HostFacts.Amd64.YES);
   }
 
   public static HostAndPort at(String host) {

@@ -23,8 +23,8 @@ record ImageSection(Value top) {
 
   Service.Source read(Value service) {
     Value platform = service.get("platform");
-    if (!platform.textOr("").matches("|linux(/riscv64)?") && !buildsForAmd64(service)) {
-      platform.ignore("vmft takes the image for riscv64, or else for amd64");
+    if (!platform.textOr("").matches("|linux") && platformOf(service).isEmpty()) {
+      platform.ignore("vmft has linux/amd64 and linux/riscv64");
     }
     Value policy = service.get("pull_policy");
     if (!policy.textOr("always").matches("always|build")) {
@@ -44,12 +44,16 @@ record ImageSection(Value top) {
         .findFirst()
         .<Service.Source>map(this::build)
         .orElseGet(
-            () -> new Service.Container(image.text(), image.scope().folder(), image.origin()));
+            () ->
+                new Service.Container(
+                    image.text(), image.scope().folder(), platformOf(service), image.origin()));
   }
 
-  /** A Dockerfile may download programs for amd64, whatever its base image offers. */
-  private static boolean buildsForAmd64(Value service) {
-    return !service.get("build").isMissing() && service.get("platform").textOr("").matches(AMD64);
+  private static Optional<Processor> platformOf(Value service) {
+    String platform = service.get("platform").textOr("");
+    return platform.matches(AMD64)
+        ? Optional.of(Processor.AMD64)
+        : Optional.of(Processor.RISCV64).filter(it -> it.platform().equals(platform));
   }
 
   private Service.Build build(Value service) {
@@ -97,11 +101,9 @@ record ImageSection(Value top) {
         options.add("--" + key.replace('_', '-'));
       }
     }
-    Processor processor =
-        buildsForAmd64(service) || FROM_AMD64.matcher(steps).find()
-            ? Processor.AMD64
-            : Processor.RISCV64;
-    return new Service.Build(context, inline, options, processor, section.origin());
+    Optional<Processor> platform =
+        FROM_AMD64.matcher(steps).find() ? Optional.of(Processor.AMD64) : platformOf(service);
+    return new Service.Build(context, inline, options, platform, section.origin());
   }
 
   private static void check(Value build) {

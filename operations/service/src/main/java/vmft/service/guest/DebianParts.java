@@ -10,6 +10,7 @@ import java.util.Optional;
 import vmft.core.Failure;
 import vmft.core.Program;
 import vmft.core.VmftException;
+import vmft.service.Processor;
 
 /**
  * What the launcher builds from Debian's packages; see {@code guest-images/runtime/parts.sh}.
@@ -24,7 +25,8 @@ public record DebianParts(Path runtime, Optional<Path> layer) {
    * @param translator whether a service needs it
    * @param refresh whether to look for newer packages
    */
-  public static DebianParts build(List<String> packages, boolean translator, boolean refresh)
+  public static DebianParts build(
+      Processor processor, List<String> packages, boolean translator, boolean refresh)
       throws IOException, InterruptedException {
     String home = System.getenv("VMFT_HOME");
     if (home == null) {
@@ -34,7 +36,7 @@ public record DebianParts(Path runtime, Optional<Path> layer) {
     }
     List<String> line =
         new ArrayList<>(List.of(Path.of(home, "vmft").toString(), "image", "--parts"));
-    line.add(translator ? "--amd64" : "--install");
+    line.addAll(List.of(translator ? "--translator" : "--install", "--arch=" + processor));
     packages.forEach(name -> line.add("--package=" + name));
     if (refresh) {
       line.add("--refresh");

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,15 +29,13 @@ import vmft.core.FileDigest;
 import vmft.core.Folders;
 import vmft.core.VmftException;
 import vmft.service.Application;
+import vmft.service.ArchitectureChoice;
 import vmft.service.Names;
 import vmft.service.Processor;
 import vmft.service.Progress;
-import vmft.service.Refusals;
 import vmft.service.Service;
 import vmft.service.image.ContainerDisk;
 import vmft.service.image.Image;
-import vmft.service.image.ImageBuilder;
-import vmft.service.image.ImageStore;
 import vmft.service.image.Layer;
 
 /**
@@ -77,76 +76,53 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
    * @return a folder with a {@code guest.properties}, which never changes
    * @throws VmftException with one line for wrong input
    */
-  public Path build(String name, Application application, Defaults defaults, boolean refresh)
+  public Path build(
+      String name,
+      Application application,
+      ArchitectureChoice first,
+      Defaults defaults,
+      boolean refresh)
       throws IOException, InterruptedException {
-    Map<String, Image> images = images(application);
+    ServiceImages found = ServiceImages.gather(application, first, cache, progress);
+    Processor processor = found.choice().processor();
+    Map<String, Image> images = new HashMap<>(found.images());
+    boolean translates = !found.translated().isEmpty();
+    for (Service service : application.services()) {
+      CopiedPrograms.check(
+          service, translates ? Set.of(Processor.values()) : Set.of(processor), progress);
+    }
+    progress.note(found.choice().line(name, translates, found.allHaveAmd64()));
+    for (String service : found.translated()) {
+      progress.note(
+          "%s is %s"
+              .formatted(
+                  application.routed() ? "Service " + service : "The service",
+                  Processor.TRANSLATED));
+    }
     List<String> packages = new ArrayList<>();
     for (Service service : application.services()) {
       if (service.source() instanceof Service.Packages named) {
         packages.addAll(withTools(named.names()));
       }
     }
-    boolean translates = false;
-    for (Service service : application.services()) {
-      if (images.containsKey(service.name()) && images.get(service.name()).isTranslated()) {
-        translates = true;
-        progress.note(
-            "%s is %s"
-                .formatted(
-                    application.routed() ? "Service " + service.name() : "The service",
-                    Processor.TRANSLATED));
-      }
-    }
-    DebianParts parts = DebianParts.build(packages, translates, refresh);
+    DebianParts parts = DebianParts.build(processor, packages, translates, refresh);
     if (parts.layer().isPresent()) {
       Layer layer = layerOf(parts.layer().get());
       Image image =
           new Image(
               layer.key(),
-              Processor.RISCV64,
+              processor,
               List.of(layer),
               Image.Config.withEnvironment(PACKAGE_ENVIRONMENT));
       application.services().forEach(service -> images.putIfAbsent(service.name(), image));
     }
     Optional<Layer> translator =
         translates ? Optional.of(layerOf(parts.translator())) : Optional.empty();
-    return assemble(name, application, images, translator, parts.runtime(), defaults);
+    return assemble(name, processor, application, images, translator, parts.runtime(), defaults);
   }
 
   private static Layer layerOf(Path file) throws IOException {
     return new Layer("sha256:" + FileDigest.of(file), file);
-  }
-
-  /** Names all images that are missing at once. Builds come last, because they take long. */
-  private Map<String, Image> images(Application application) throws InterruptedException {
-    Map<String, Image> images = new HashMap<>();
-    ImageStore store = new ImageStore(cache.folder(), cache.work(), progress);
-    Refusals refusals = new Refusals();
-    for (Service service : application.services()) {
-      try {
-        if (service.source() instanceof Service.Container container) {
-          images.put(service.name(), store.fetch(container));
-        }
-      } catch (VmftException e) {
-        refusals.add(e);
-        if (e.failure() != Failure.BAD_INPUT) { // the next one would wait or fail in the same way
-          break;
-        }
-      }
-    }
-    refusals.requireNone(progress);
-    ImageBuilder builder =
-        new ImageBuilder(cache.folder().resolve("built"), cache.work(), System.getenv(), progress);
-    Map<Service.Build, Image> built = new HashMap<>();
-    for (Service service : application.services()) {
-      if (service.source() instanceof Service.Build build) {
-        if (!built.containsKey(build)) {
-          built.put(build, builder.build(build, store));
-        }
-        images.put(service.name(), built.get(build));
-      }
-    }
-    return images;
   }
 
   private static List<String> withTools(List<String> packages) {
@@ -159,6 +135,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
 
   private Path assemble(
       String name,
+      Processor processor,
       Application application,
       Map<String, Image> images,
       Optional<Layer> translator,
@@ -169,7 +146,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     String hostname = name.substring(0, Math.min(name.length(), 63));
     RuntimeFolder parts = new RuntimeFolder(runtime);
     Map<String, byte[]> files = new TreeMap<>(parts.firstModules());
-    new Settings(hostname, application, images, disk, progress)
+    new Settings(hostname, processor, application, images, disk, progress)
         .files(parts.layer(), translator)
         .forEach((path, text) -> files.put("services/" + path, text.getBytes(UTF_8)));
     byte[] settings = archive(hostname, files);
@@ -275,7 +252,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
             KERNEL,
             INITRD,
             DISK,
-            ofRuntime.getProperty("append").replace(" earlycon=sbi", ""),
+            ofRuntime.getProperty("append").replaceFirst(" (earlycon=sbi|earlyprintk=ttyS0)", ""),
             memory,
             ofRuntime.getProperty("kernel-version"),
             application.services().stream()

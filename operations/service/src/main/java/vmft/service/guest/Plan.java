@@ -18,7 +18,7 @@ import vmft.service.image.Image;
  *
  * @param images of each service
  */
-record Plan(Application application, Map<String, Image> images) {
+record Plan(Application application, Map<String, Image> images, Processor machine) {
   /** How much longer than on a host a service may take to start, or a check to answer. */
   private static final int SLOWDOWN = 10;
 
@@ -49,7 +49,7 @@ record Plan(Application application, Map<String, Image> images) {
     Lifecycle lifecycle = service.lifecycle();
     String signal = lifecycle.stopSignal().or(image.config()::stopSignal).orElse("SIGTERM");
     return word("service", service.name())
-        + word("remark", image.isTranslated() ? Processor.TRANSLATED : "")
+        + word("remark", image.processor() != machine ? Processor.TRANSLATED : "")
         + word("folder", Settings.folder(service.launch(), image.config()))
         + word("open_input", service.sandbox().openInput())
         + word("shares_processes", service.sandbox().sharesProcesses())
@@ -65,7 +65,8 @@ record Plan(Application application, Map<String, Image> images) {
 
   private String check(Service service) {
     HealthCheck health = health(service);
-    int slowdown = images.get(service.name()).isTranslated() ? TRANSLATED_SLOWDOWN : SLOWDOWN;
+    int slowdown =
+        images.get(service.name()).processor() != machine ? TRANSLATED_SLOWDOWN : SLOWDOWN;
     return word("retries", health.retries())
         + word("interval", longer(MIN_INTERVAL, health.interval()).toMillis())
         + word("start_period", startPeriod(health, slowdown).toMillis())

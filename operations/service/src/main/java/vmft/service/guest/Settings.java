@@ -21,6 +21,7 @@ import vmft.service.Lifecycle;
 import vmft.service.Mount;
 import vmft.service.Names;
 import vmft.service.Networking;
+import vmft.service.Processor;
 import vmft.service.Progress;
 import vmft.service.Sandbox;
 import vmft.service.Service;
@@ -40,6 +41,7 @@ final class Settings {
   private static final String TOOLS = "/run/tools";
 
   private final String machine;
+  private final Processor processor;
   private final Application application;
   private final Map<String, Image> images;
   private final ContainerDisk disk;
@@ -53,11 +55,13 @@ final class Settings {
    */
   Settings(
       String machine,
+      Processor processor,
       Application application,
       Map<String, Image> images,
       ContainerDisk disk,
       Progress progress) {
     this.machine = machine;
+    this.processor = processor;
     this.application = application;
     this.images = images;
     this.disk = disk;
@@ -106,7 +110,7 @@ final class Settings {
             + variable("translator", translator.map(it -> "/images/" + disk.add(it)).orElse(""))
             + function("import_all", mounts.imports())
             + variable("runtime", "/images/" + disk.add(runtime)));
-    files.put(".plan", new Plan(application, images).words());
+    files.put(".plan", new Plan(application, images, processor).words());
     if (application.routed()) {
       files.put(".routes", routes.rules());
       files.put(".routes6", routes.ipv6Rules());
@@ -183,8 +187,8 @@ final class Settings {
       environment.put("HOSTNAME", hostname(service));
     }
     // Without a limit, .NET reserves 256 GiB of addresses on amd64, which is all that a process
-    // has.
-    if (images.get(service.name()).isTranslated()) {
+    // of riscv64 has.
+    if (images.get(service.name()).processor() != processor) {
       environment.put("DOTNET_GCHeapHardLimitPercent", Integer.toHexString(75));
     }
     images.get(service.name()).config().environment().stream()

@@ -22,10 +22,6 @@ public record Image(String digest, Processor processor, List<Layer> layers, Conf
   /** Docker's limit. Their list must also fit into the options of a mount. */
   static final int MAX_LAYERS = 127;
 
-  public boolean isTranslated() {
-    return processor != Processor.RISCV64;
-  }
-
   /**
    * The settings of an image that vmft honours.
    *

@@ -76,8 +76,8 @@ public record ImageBuilder(
         return "RUN needs runc on this host: sudo apt-get install runc";
       }
       if (failedWith(Symptom.NO_EMULATOR)) {
-        return "RUN needs an emulator for %s on this host: sudo apt-get install qemu-user-static"
-            .formatted(processor.architecture());
+        return "RUN needs an emulator for %s on this host: sudo apt-get install qemu-user-static%s"
+            .formatted(processor, processor == Processor.AMD64 ? "" : "; or use --arch amd64");
       }
       if (failedWith(Symptom.NO_IDS)) {
         return "without root it needs the package uidmap, and a range for this user in /etc/subuid and /etc/subgid";
@@ -90,31 +90,35 @@ public record ImageBuilder(
   }
 
   /**
-   * Builds for amd64 if the base image has no riscv64 that the machine can run.
+   * Builds for the architecture that the store prefers.
    *
+   * @param triesOther whether to take the other one if the base image has none that a machine can
+   *     run
    * @throws VmftException with one line, after the output of a tool that has failed
    */
-  public Image build(Service.Build build, ImageStore store) throws InterruptedException {
-    Image image = store.fetch(archive(build, build.processor()));
+  public Image build(Service.Build build, ImageStore store, boolean triesOther)
+      throws InterruptedException {
+    Image image = store.fetch(archive(build, store.preferred(), triesOther));
     try {
-      if (store.missingFor(image).isEmpty()) {
+      if (store.missingFor(image).isEmpty() || store.preferred() == Processor.AMD64) {
         return image;
       }
       progress.note("Building for amd64 instead");
-      return store.fetch(archive(build, Processor.AMD64));
+      return store.fetch(archive(build, Processor.AMD64, false));
     } catch (IOException e) {
       throw failure(build, e);
     }
   }
 
   /** The archive is as hostile as any other. */
-  Service.Container archive(Service.Build build, Processor processor) throws InterruptedException {
+  Service.Container archive(Service.Build build, Processor processor, boolean triesOther)
+      throws InterruptedException {
     Path tool = tool(build);
     progress.note(
         "Building %s with %s".formatted(Names.printable(build.context()), tool.getFileName()));
     try {
       return new Service.Container(
-          "docker-archive:" + saved(tool, built(tool, build, processor, false)),
+          "docker-archive:" + saved(tool, built(tool, build, processor, triesOther, false)),
           folder,
           build.origin());
     } catch (IOException e) {
@@ -144,11 +148,12 @@ public record ImageBuilder(
                 new VmftException(
                     Failure.MISSING,
                     build.origin()
-                        + ": a build needs buildah, podman or docker; install one: sudo apt-get install buildah qemu-user-static"));
+                        + ": a build needs buildah, podman or docker; install one: sudo apt-get install buildah"));
   }
 
   /** Returns the ID of the image. */
-  private String built(Path tool, Service.Build build, Processor processor, boolean withRunc)
+  private String built(
+      Path tool, Service.Build build, Processor processor, boolean triesOther, boolean withRunc)
       throws IOException, InterruptedException {
     Path own = Files.createTempDirectory(work, "build");
     List<String> arguments =
@@ -170,15 +175,16 @@ public record ImageBuilder(
     }
     arguments.add(build.context());
     Outcome outcome = runDespiteTrouble(tool, arguments);
-    if (processor == Processor.RISCV64 && outcome.lacksBase()) {
-      progress.note("Found no base image for riscv64; building for amd64");
-      return built(tool, build, Processor.AMD64, withRunc);
+    if (triesOther && outcome.lacksBase()) {
+      progress.note(
+          "Found no base image for %s; building for %s".formatted(processor, processor.other()));
+      return built(tool, build, processor.other(), false, withRunc);
     }
     if (outcome.failedWith(Symptom.HYBRID_CGROUPS)
         && !withRunc
         && installed("runc").findAny().isPresent()) {
       progress.note("crun does not support the cgroups of this host; building with runc");
-      return built(tool, build, processor, true);
+      return built(tool, build, processor, triesOther, true);
     }
     if (outcome.failed) {
       throw VmftException.badInput(

@@ -29,19 +29,23 @@ import vmft.service.Service;
  * <pre>
  * blobs/sha256/DIGEST   layers, which images share
  * images/DIGEST         the configuration and the layers of an image
+ * images/DIGEST-amd64   the same for amd64, if the digest also has an image for riscv64
  * images/KEY            the digest that a reference has had last
  * </pre>
  *
  * @param work for temporary files, on the same file system
+ * @param preferred is taken if an image exists for both
  */
-public record ImageStore(Path folder, Path work, Progress progress) {
+public record ImageStore(Path folder, Path work, Progress progress, Processor preferred) {
   private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
   /**
    * @param processor null in records of the fourth preview
    * @param missing the instructions that its image for riscv64 needs in vain; mostly null
+   * @param both whether it exists for both architectures; null in records of release 1.1
    */
-  private record Known(JsonNode config, List<String> layers, Processor processor, String missing) {}
+  private record Known(
+      JsonNode config, List<String> layers, Processor processor, String missing, Boolean both) {}
 
   /**
    * Asks where the image is for its present digest, and fetches what is missing.
@@ -53,7 +57,7 @@ public record ImageStore(Path folder, Path work, Progress progress) {
     try {
       Image image = fetch(Reference.parse(wanted.reference(), wanted.folder()), wanted.reference());
       String line =
-          image.isTranslated()
+          image.processor() == Processor.AMD64
               ? "%sfor riscv64 it needs %s, which the machine lacks; using its image for amd64"
               : "WARNING: %sit needs %s, which the machine lacks, so expect 'Illegal instruction'; use an image for RV64GC or amd64";
       missingFor(image).ifPresent(it -> progress.note(line.formatted(what, it)));
@@ -71,6 +75,16 @@ public record ImageStore(Path folder, Path work, Progress progress) {
   /** See {@link MissingInstructions}. */
   Optional<String> missingFor(Image fetched) throws IOException {
     return read(fetched.digest()).map(Known::missing);
+  }
+
+  /** Whether a fetched image exists for amd64, as far as is known. */
+  public boolean hasAmd64(Image fetched) {
+    try {
+      return fetched.processor() == Processor.AMD64
+          || read(fetched.digest()).map(Known::both).orElse(false);
+    } catch (IOException e) {
+      return false; // it only decides about a hint
+    }
   }
 
   private Image fetch(Reference reference, String name) throws IOException, InterruptedException {
@@ -133,14 +147,16 @@ public record ImageStore(Path folder, Path work, Progress progress) {
   }
 
   private Image present(Reference reference, String name) throws IOException, InterruptedException {
-    byte[] manifest = skopeo(reference, Processor.RISCV64).manifest();
+    byte[] manifest = skopeo(reference, preferred).manifest();
     String digest = "sha256:" + Sha256.of(manifest);
     if (!reference.digest().orElse(digest).equals(digest)) { // 'inspect --raw' does not check it
       throw new IOException("its registry has sent another image, with the digest " + digest);
     }
     if (known(digest).isEmpty()) {
       Known image = downloadBest(reference.pinned(digest), name, json(manifest));
-      DurableFile.replace(recordOf(digest), Json.line(image).getBytes(UTF_8));
+      DurableFile.replace(
+          recordOf(digest, image.both ? preferred : Processor.RISCV64),
+          Json.line(image).getBytes(UTF_8));
     }
     return known(digest).orElseThrow(() -> new IOException("skopeo has not stored all its layers"));
   }
@@ -153,11 +169,9 @@ public record ImageStore(Path folder, Path work, Progress progress) {
       throws IOException, InterruptedException {
     List<JsonNode> platforms = manifest.path("manifests").findValues("platform");
     Known first = download(reference, name, choose(platforms));
-    if (first.missing == null || !namesOf(platforms).contains(Processor.AMD64.platform())) {
-      return first;
-    }
-    Known second = download(reference, name, Processor.AMD64);
-    return new Known(second.config, second.layers, second.processor, first.missing);
+    boolean both = namesOf(platforms).contains(first.processor.other().platform());
+    Known best = first.missing != null && both ? download(reference, name, Processor.AMD64) : first;
+    return new Known(best.config, best.layers, best.processor, first.missing, both);
   }
 
   private Known download(Reference reference, String name, Processor ofIndex)
@@ -191,9 +205,8 @@ public record ImageStore(Path folder, Path work, Progress progress) {
         configuration.path("config"),
         layers.stream().map(Layer::key).toList(),
         processor,
-        processor == Processor.RISCV64
-            ? MissingInstructions.of(layers, config).orElse(null)
-            : null);
+        processor == Processor.RISCV64 ? MissingInstructions.of(layers, config).orElse(null) : null,
+        false);
   }
 
   /** Attestations have the platform {@code unknown}. */
@@ -206,15 +219,15 @@ public record ImageStore(Path folder, Path work, Progress progress) {
   }
 
   /** An index need not name platforms. */
-  private static Processor choose(List<JsonNode> platforms) throws IOException {
+  private Processor choose(List<JsonNode> platforms) throws IOException {
     List<String> names = namesOf(platforms);
-    for (Processor processor : Processor.values()) {
+    for (Processor processor : List.of(preferred, preferred.other())) {
       if (platforms.isEmpty() || names.contains(processor.platform())) {
         return processor;
       }
     }
     throw new IOException(
-        "it exists only for %s, and the machine needs linux/riscv64 or linux/amd64; build it with: docker buildx build --platform linux/riscv64"
+        "it exists only for %s, and the machine needs linux/riscv64 or linux/amd64; build it with: docker buildx build --platform linux/amd64"
             .formatted(String.join(", ", names)));
   }
 
@@ -230,13 +243,20 @@ public record ImageStore(Path folder, Path work, Progress progress) {
     return folder.resolve("blobs").resolve(digest.replace(':', '/'));
   }
 
-  private Path recordOf(String digest) throws IOException {
-    return folder.resolve("images").resolve(blob(digest).getFileName());
+  private Path recordOf(String digest, Processor processor) throws IOException {
+    return folder
+        .resolve("images")
+        .resolve(blob(digest).getFileName() + (processor == Processor.AMD64 ? "-amd64" : ""));
   }
 
   private Optional<Known> read(String digest) throws IOException {
-    return Files.exists(recordOf(digest))
-        ? Json.read(Files.readString(recordOf(digest)), Known.class)
+    Path own = recordOf(digest, preferred);
+    Path file = Files.exists(own) ? own : recordOf(digest, Processor.RISCV64);
+    return Files.exists(file)
+        ? Json.read(Files.readString(file), Known.class)
+            .filter(
+                it ->
+                    file.equals(own) || it.processor == preferred || Boolean.FALSE.equals(it.both))
         : Optional.empty();
   }
 

@@ -83,7 +83,7 @@ record Skopeo(Reference image, Processor processor, Path work) {
             List.of(
                 "skopeo",
                 "--override-os=linux",
-                "--override-arch=" + processor.architecture(),
+                "--override-arch=" + processor,
                 "--tmpdir=" + work));
     line.addAll(arguments);
     Path errors = work.resolve("errors");

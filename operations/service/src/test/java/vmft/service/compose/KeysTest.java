@@ -83,7 +83,7 @@ final class KeysTest {
   @ValueSource(
       strings = {
         "logging: {driver: journald}",
-        "platform: linux/amd64",
+        "platform: linux/arm64",
         "pull_policy: never",
         "memswap_limit: 1g",
         "security_opt: [seccomp:unconfined]",
@@ -263,8 +263,8 @@ final class KeysTest {
     assertThat(
             read("services: {a: {build: .}, b: {build: ., platform: linux/amd64}, c: {build: pc}}")
                 .services())
-        .map(it -> ((Service.Build) it.source()).processor())
-        .containsExactly(Processor.RISCV64, Processor.AMD64, Processor.AMD64);
+        .map(it -> it.source().platform().orElse(null))
+        .containsExactly(null, Processor.AMD64, Processor.AMD64);
   }
 
   @Test

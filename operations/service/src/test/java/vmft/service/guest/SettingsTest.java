@@ -64,7 +64,8 @@ final class SettingsTest {
     for (Service service : application.services()) {
       images.put(service.name(), new Image("digest", Processor.RISCV64, layers, config));
     }
-    return new Settings("shop", application, images, new ContainerDisk(), line -> {})
+    return new Settings(
+            "shop", Processor.RISCV64, application, images, new ContainerDisk(), line -> {})
         .files(new Layer("runtime", folder), Optional.empty());
   }
 
@@ -325,6 +326,7 @@ final class SettingsTest {
     Map<String, String> files =
         new Settings(
                 "shop",
+                Processor.RISCV64,
                 Application.of(any.source(), any.launch(), List.of()),
                 Map.of(Application.ONLY, new Image("digest", Processor.RISCV64, List.of(), FULL)),
                 new ContainerDisk(),

@@ -59,7 +59,9 @@ final class SupervisorTest {
         new Image("digest", Processor.RISCV64, List.of(), Image.Config.withEnvironment(List.of()));
     Map<String, Image> images =
         application.services().stream().collect(Collectors.toMap(Service::name, it -> image));
-    Path plan = Files.writeString(folder.resolve("plan"), new Plan(application, images).words());
+    Path plan =
+        Files.writeString(
+            folder.resolve("plan"), new Plan(application, images, Processor.RISCV64).words());
     Path events =
         Files.write(
             folder.resolve("events"), script.lines().filter(it -> !it.contains("->")).toList());

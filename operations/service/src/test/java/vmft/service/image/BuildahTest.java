@@ -37,9 +37,10 @@ final class BuildahTest {
                 work.toString(),
                 Optional.of("FROM " + base + "\nENV B=2\n"),
                 List.of(),
-                Processor.RISCV64,
+                Optional.empty(),
                 "here"),
-            new ImageStore(folder.resolve("store"), work, notes::add));
+            new ImageStore(folder.resolve("store"), work, notes::add, Processor.RISCV64),
+            true);
   }
 
   @Test
@@ -59,13 +60,13 @@ final class BuildahTest {
       gate.put("library/pc", TinyImage.index(pc));
 
       gate.refuse("manifests", 503, 1);
-      assertThat(buildFrom("both:1").isTranslated()).isFalse();
+      assertThat(buildFrom("both:1").processor()).isEqualTo(Processor.RISCV64);
       gate.refuse("manifests", 429, Integer.MAX_VALUE);
-      assertThat(buildFrom("both:1").isTranslated()).isFalse();
+      assertThat(buildFrom("both:1").processor()).isEqualTo(Processor.RISCV64);
       assertThatThrownBy(() -> buildFrom("pc:1")).hasMessageContaining("rate limit");
       assertThat(notes).noneMatch(it -> it.contains("amd64"));
       gate.refuse("manifests", 429, 0);
-      assertThat(buildFrom("pc:1").isTranslated()).isTrue();
+      assertThat(buildFrom("pc:1").processor()).isEqualTo(Processor.AMD64);
     }
   }
 }

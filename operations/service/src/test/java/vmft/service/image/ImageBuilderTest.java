@@ -51,8 +51,9 @@ final class ImageBuilderTest {
             notes::add)
         .archive(
             new Service.Build(
-                "/app", Optional.empty(), List.of("--target=small"), Processor.RISCV64, "here"),
-            Processor.RISCV64);
+                "/app", Optional.empty(), List.of("--target=small"), Optional.empty(), "here"),
+            Processor.RISCV64,
+            true);
   }
 
   @ParameterizedTest

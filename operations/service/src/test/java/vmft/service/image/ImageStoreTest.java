@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.service.HealthCheck;
+import vmft.service.Processor;
 import vmft.service.Service;
 
 /** Fetches with the real skopeo, only from files and from a registry on 127.0.0.1. */
@@ -49,9 +50,16 @@ final class ImageStoreTest {
   }
 
   private Image fetch(String reference) throws Exception {
+    return fetch(reference, Processor.RISCV64);
+  }
+
+  private Image fetch(String reference, Processor preferred) throws Exception {
     assertThat(reference).as("a reference that stays here").matches("(\\./|127\\.0\\.0\\.1:).*");
     return new ImageStore(
-            folder.resolve("store"), Files.createDirectories(folder.resolve("work")), notes::add)
+            folder.resolve("store"),
+            Files.createDirectories(folder.resolve("work")),
+            notes::add,
+            preferred)
         .fetch(new Service.Container(reference, folder, "--container"));
   }
 
@@ -136,7 +144,19 @@ final class ImageStoreTest {
 
     assertIs(image, "ours");
     assertThat(image.digest()).isEqualTo(index.digest());
-    assertThat(image.isTranslated()).isFalse();
+    assertThat(image.processor()).isEqualTo(Processor.RISCV64);
+  }
+
+  @Test
+  void keepsBothImagesOfAnIndexApart() throws Exception {
+    TinyImage index = TinyImage.index(TinyImage.oci("amd64", "pc"), TinyImage.oci(RISCV, "ours"));
+    String name = registry.put("both", "1", index);
+
+    for (int round = 0; round < 2; round++) {
+      assertIs(fetch(name, Processor.AMD64), "pc");
+      assertIs(fetch(name, Processor.RISCV64), "ours");
+    }
+    assertThat(notes).filteredOn(it -> it.startsWith("Fetching")).hasSize(2);
   }
 
   @Test
@@ -146,7 +166,7 @@ final class ImageStoreTest {
       Image image = fetch(registry.put("translated", "1", each));
 
       assertIs(image, "pc");
-      assertThat(image.isTranslated()).isTrue();
+      assertThat(image.processor()).isEqualTo(Processor.AMD64);
     }
   }
 
@@ -157,7 +177,7 @@ final class ImageStoreTest {
         TinyImage.index(pc, TinyImage.oci("arm64", "arm"), TinyImage.oci("unknown", "attestation"));
 
     refusalOf(registry.put("foreign", "index", index))
-        .contains("only for linux/386, linux/arm64, and", "--platform linux/riscv64");
+        .contains("only for linux/386, linux/arm64, and", "--platform linux/amd64");
     refusalOf(registry.put("foreign", "single", pc)).contains("only for linux/386, and");
     assertThat(folder.resolve("store/blobs")).doesNotExist();
   }
@@ -242,7 +262,7 @@ final class ImageStoreTest {
       gate.refuse("manifests", 429, 2);
 
       assertThat(fetch(tag)).isEqualTo(image);
-      assertThat(image.isTranslated()).isFalse();
+      assertThat(image.processor()).isEqualTo(Processor.RISCV64);
       assertThat(notes).containsExactly("Fetching " + tag + ", 1 layer");
       try (HostileTar tar = HostileTar.open(image.layers().get(0).file(), bytes -> {})) {
         assertThat(tar.next().getName()).isEqualTo("small");
@@ -286,15 +306,15 @@ final class ImageStoreTest {
     TinyImage command = TinyImage.zstd(new Tar().file("sh", plain).file("start", vectors));
     TinyImage system = TinyImage.zstd(new Tar().file("sh", vectors));
 
-    assertThat(fetch(registry.put("rva23", "1", TinyImage.index(library, pc))).isTranslated())
-        .isFalse();
+    assertThat(fetch(registry.put("rva23", "1", TinyImage.index(library, pc))).processor())
+        .isEqualTo(Processor.RISCV64);
     assertThat(notes).noneMatch(it -> it.contains("RVA23"));
     for (TinyImage each : List.of(command, system, system)) {
       notes.clear();
       assertIs(fetch(registry.put("rva23", "1", TinyImage.index(each, pc))), "pc");
       assertThat(notes).last().asString().contains("RVA23", "using its image for amd64");
     }
-    assertThat(fetch(registry.put("rva23", "1", system)).isTranslated()).isFalse();
+    assertThat(fetch(registry.put("rva23", "1", system)).processor()).isEqualTo(Processor.RISCV64);
     assertThat(notes).last().asString().contains("WARNING", "RVA23");
   }
 

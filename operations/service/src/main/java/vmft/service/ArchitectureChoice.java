@@ -1,0 +1,133 @@
+package vmft.service;
+
+import java.util.Optional;
+import vmft.core.Program;
+import vmft.core.VmftException;
+
+/**
+ * Which architecture the machine of an application gets, and why. What release 1.1 ran without
+ * translation stays riscv64, because scripts may copy programs into it. A machine that exists keeps
+ * its architecture, because databases differ in the sign of {@code char}.
+ *
+ * @param reason continues "NAME is amd64, "
+ */
+public record ArchitectureChoice(Processor processor, String reason, Kind kind) {
+  /** Names the architecture of new machines. */
+  public static final String VARIABLE = "VMFT_ARCH";
+
+  public static final String CHANGE_OPTION = "--change-arch";
+
+  /** What becomes of the choice if a service has no image for it. */
+  public enum Kind {
+    /** Nothing has been asked for, so the machine becomes amd64. */
+    DEFAULT,
+    /** The machine becomes riscv64, which can translate. */
+    PREFERRED,
+    /** It stays. */
+    FIXED,
+    /** It stays, but the operator may move the machine. */
+    KEPT
+  }
+
+  /**
+   * What is known before any image is fetched.
+   *
+   * @param option the value of {@code --arch}
+   * @param changes whether an existing machine may get another architecture
+   * @param variable the value of {@link #VARIABLE}
+   * @param existing that of the machine, if it exists
+   * @param obstacle why not all hosts can run amd64, as in "b runs release 1.1 or earlier"
+   */
+  public record Situation(
+      String name,
+      Optional<Processor> option,
+      boolean changes,
+      Optional<Processor> variable,
+      Optional<Processor> existing,
+      Optional<String> obstacle) {}
+
+  /**
+   * The first choice.
+   *
+   * @throws VmftException if {@code --arch} would change a machine by accident
+   */
+  public static ArchitectureChoice of(Situation known, Application application) {
+    if (known.option.isPresent()) {
+      Processor wanted = known.option.get();
+      if (!known.changes && known.existing.orElse(wanted) != wanted) {
+        throw VmftException.badInput(
+            Program.named(
+                "%s is %s, and its data may depend on that; leave --arch out, or move it with its volume: ./vmft up %1$s --arch %s %s, and its other options"),
+            known.name,
+            known.existing.get(),
+            wanted,
+            CHANGE_OPTION);
+      }
+      return new ArchitectureChoice(wanted, "as --arch says", Kind.FIXED);
+    }
+    if (known.existing.isPresent()) {
+      return new ArchitectureChoice(
+          known.existing.get(), "as before", known.obstacle.isEmpty() ? Kind.KEPT : Kind.FIXED);
+    }
+    if (known.obstacle.isPresent()) {
+      return new ArchitectureChoice(
+          Processor.RISCV64, "because " + known.obstacle.get(), Kind.FIXED);
+    }
+    if (known.variable.isPresent()) {
+      Processor wanted = known.variable.get();
+      return new ArchitectureChoice(
+          wanted,
+          "as " + VARIABLE + " says",
+          wanted == Processor.AMD64 ? Kind.PREFERRED : Kind.FIXED);
+    }
+    return application.services().stream()
+        .filter(it -> it.source().platform().equals(Optional.of(Processor.AMD64)))
+        .findFirst()
+        .map(
+            it ->
+                new ArchitectureChoice(
+                    Processor.AMD64,
+                    "as the platform of service %s says".formatted(it.name()),
+                    Kind.PREFERRED))
+        .orElse(new ArchitectureChoice(Processor.RISCV64, "by default", Kind.DEFAULT));
+  }
+
+  /**
+   * The next choice, after a service has turned out to have an image only for the other
+   * architecture. It is this one if the machine translates that image.
+   *
+   * @param service as in "service db"
+   * @throws VmftException if the machine cannot run the service
+   */
+  public ArchitectureChoice without(String service) {
+    String why = "%s has no image for %s".formatted(service, processor);
+    if (kind == Kind.DEFAULT) {
+      return new ArchitectureChoice(Processor.AMD64, "because " + why, Kind.PREFERRED);
+    }
+    if (kind == Kind.PREFERRED) {
+      return new ArchitectureChoice(Processor.RISCV64, "because " + why, Kind.FIXED);
+    }
+    if (processor == Processor.AMD64) {
+      throw VmftException.badInput(
+          "%s, and the machine is amd64, %s; choose another image, or a machine with --arch riscv64",
+          why, reason);
+    }
+    return this;
+  }
+
+  /**
+   * For the operator.
+   *
+   * @param translates whether a service runs translated
+   * @param allHaveAmd64 whether each service could have an image for amd64
+   */
+  public String line(String name, boolean translates, boolean allHaveAmd64) {
+    String advice = "";
+    if (allHaveAmd64 && kind == Kind.DEFAULT) {
+      advice = " Programs that encrypt or use vectors are faster with --arch amd64.";
+    } else if (allHaveAmd64 && translates && kind == Kind.KEPT) {
+      advice = " It is many times faster after an up with --arch amd64 " + CHANGE_OPTION + ".";
+    }
+    return "%s is %s, %s.%s".formatted(name, processor, reason, advice);
+  }
+}

@@ -1,0 +1,92 @@
+package vmft.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ArchitectureChoiceTest {
+  /**
+   * @param facts such as {@code option=amd64}
+   */
+  private static ArchitectureChoice choose(String facts) {
+    Function<String, Optional<Processor>> named =
+        key ->
+            Stream.of(Processor.values()).filter(it -> facts.contains(key + "=" + it)).findFirst();
+    Launch launch =
+        new Launch(
+            Optional.empty(),
+            Optional.empty(),
+            Map.of(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            false,
+            false);
+    return ArchitectureChoice.of(
+        new ArchitectureChoice.Situation(
+            "shop",
+            named.apply("option"),
+            facts.contains("changes"),
+            named.apply("variable"),
+            named.apply("existing"),
+            Optional.of("b runs release 1.1").filter(it -> facts.contains("old-host"))),
+        Application.of(
+            new Service.Container("web", Path.of(""), named.apply("platform"), "here"),
+            launch,
+            List.of()));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      nothing                          | 0 | riscv64, by default. Programs that encrypt or use vectors are faster with --arch amd64.
+      nothing                          | 1 | amd64, because db has no image for riscv64.
+      nothing                          | 2 | riscv64, because db has no image for amd64.
+      nothing                          | 3 | riscv64, because db has no image for amd64.
+      option=amd64 variable=riscv64    | 0 | amd64, as --arch says.
+      option=riscv64 platform=amd64    | 1 | riscv64, as --arch says.
+      variable=amd64                   | 0 | amd64, as VMFT_ARCH says.
+      variable=amd64                   | 1 | riscv64, because db has no image for amd64.
+      variable=riscv64 platform=amd64  | 1 | riscv64, as VMFT_ARCH says.
+      platform=amd64                   | 0 | amd64, as the platform of service main says.
+      old-host variable=amd64          | 1 | riscv64, because b runs release 1.1.
+      existing=riscv64 variable=amd64  | 0 | riscv64, as before.
+      existing=riscv64 platform=amd64  | 1 | riscv64, as before. It is many times faster after an up with --arch amd64 --change-arch.
+      existing=riscv64 old-host        | 1 | riscv64, as before.
+      existing=amd64 variable=riscv64  | 0 | amd64, as before.
+      existing=riscv64 option=amd64 changes | 0 | amd64, as --arch says.
+      """)
+  void saysWhatItChoosesAndWhy(String facts, int missingImages, String expected) {
+    ArchitectureChoice choice = choose(facts);
+    for (int i = 0; i < missingImages; i++) {
+      choice = choice.without("db");
+    }
+
+    assertThat(choice.line("shop", missingImages > 0, true)).isEqualTo("shop is " + expected);
+  }
+
+  @Test
+  void optionAloneMovesNoMachine() {
+    assertThatThrownBy(() -> choose("existing=riscv64 option=amd64"))
+        .hasMessageContainingAll("shop is riscv64", "--arch amd64 --change-arch");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"option=amd64", "existing=amd64"})
+  void amd64TranslatesNothing(String facts) {
+    assertThatThrownBy(() -> choose(facts).without("db"))
+        .hasMessageStartingWith("db has no image for amd64");
+  }
+}
