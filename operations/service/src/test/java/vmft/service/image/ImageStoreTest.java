@@ -375,7 +375,7 @@ final class ImageStoreTest {
     public static void main(String[] arguments) throws InterruptedException {
       Path home = Path.of(System.getenv("HOME"));
       Image image =
-          new ImageStore(home.resolve("store"), home, line -> {})
+          new ImageStore(home.resolve("store"), home, line -> {}, Processor.RISCV64)
               .fetch(new Service.Container(arguments[0], home, "--container"));
       System.out.println("fetched " + image.digest());
     }
