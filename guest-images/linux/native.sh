@@ -36,7 +36,6 @@ lay_out_native() {
   local tree=$1 log programs program
   log=$(image_cache)/tree.log
   make_skeleton "$tree"
-  ln -s usr/lib64 "$tree/lib64"
   run_logged "$log" unpack_packages "$tree" || fail_for_step "unpack the packages" "$log"
   rm -rf "$tree/volume"
   mkdir -p "$tree/usr/lib/"{vmft,busybox}

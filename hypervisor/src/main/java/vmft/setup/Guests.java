@@ -56,6 +56,11 @@ public final class Guests {
 
   /** Like {@link #resolve}, but refuses a guest that does not exist. */
   public static Path existing(String guest) {
+    return existing(guest, Architecture.RISCV64);
+  }
+
+  /** The same, with advice for this architecture. */
+  public static Path existing(String guest, Architecture wanted) {
     Path path = resolve(guest);
     if (Files.exists(path)) {
       return path;
@@ -64,12 +69,14 @@ public final class Guests {
       throw VmftException.badInput("guest %s does not exist", guest);
     }
     List<String> names = guestNames();
+    boolean isAmd64 = wanted == Architecture.AMD64;
     throw VmftException.badInput(
         Program.named(
-            "no guest named '%s'.%s Available: %s. To build one: ./vmft image linux --package NAME"),
+            "no guest named '%s'.%s Available: %s. To build one: ./vmft image linux %s--package NAME"),
         guest,
         Spelling.didYouMean(guest, names),
-        String.join(", ", names));
+        String.join(", ", names.stream().filter(it -> !isAmd64 || it.endsWith("-amd64")).toList()),
+        isAmd64 ? "--arch amd64 " : "");
   }
 
   /** The guests that come with vmft or were built by 'vmft image'. */
@@ -79,7 +86,9 @@ public final class Guests {
         .filter(file -> file.toString().endsWith(".elf") || GuestFolder.isOne(file))
         .map(file -> file.getFileName().toString().replace(".elf", ""))
         .filter(
-            name -> !name.contains("-") || GuestFolder.isOne(resolve(name))) // variants for tests
+            name ->
+                name.matches("[^-]*(-amd64)?")
+                    || GuestFolder.isOne(resolve(name))) // variants for tests
         .sorted()
         .toList();
   }

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -183,12 +184,27 @@ public final class MachineOptions {
         throw VmftException.badInput(
             "two kernels given, %s and --kernel %s; leave one out", guest, named.kernel());
       }
-      named = GuestFiles.of(Guests.existing(guest())).overriddenBy(named);
+      named =
+          GuestFiles.of(Guests.existing(guest(), wanted().orElse(Architecture.RISCV64)))
+              .overriddenBy(named);
     } else {
+      requireFittingKernel(folder().files(), named);
       named = folder().files().overriddenBy(named);
     }
     requireUsable(named);
     return named;
+  }
+
+  /** Linux would panic, because it cannot start the guest's first process. */
+  private void requireFittingKernel(GuestFiles own, GuestFiles named) {
+    if (own.initrd() != null
+        && named.initrd() == null
+        && Stream.of(own, named).allMatch(it -> it.kernel() != null && Files.exists(it.kernel()))
+        && Guests.architectureOf(named) != Guests.architectureOf(own)) {
+      throw VmftException.badInput(
+          "--kernel %s is for %s, and the programs of %s are for %s; choose a kernel for those",
+          named.kernel(), Guests.architectureOf(named), guest, Guests.architectureOf(own));
+    }
   }
 
   /** Takes this guest, unless the options name any. */
@@ -324,7 +340,8 @@ public final class MachineOptions {
   Architecture architecture() {
     if (!hasGuest()) {
       if (wanted != null && guest != null) {
-        var unused = Guests.existing(guest); // the name of a machine would leave --arch unchecked
+        var unused =
+            Guests.existing(guest, wanted); // the name of a machine would leave --arch unchecked
       }
       return Objects.requireNonNullElse(wanted, Architecture.RISCV64);
     }
@@ -339,7 +356,7 @@ public final class MachineOptions {
         && (files.kernel() == null || Files.exists(files.kernel()))) {
       throw VmftException.badInput(
           Program.named(
-              "--arch %s: %s is no guest for %1$s; leave --arch out, or build one with ./vmft image linux --arch %1$s"),
+              "--arch %s: %s is no guest for %1$s; leave --arch out, or build a Linux with ./vmft image linux --arch %1$s"),
           wanted,
           guest != null ? guest : Objects.requireNonNullElse(files.kernel(), "the firmware"));
     }

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import vmft.setup.Guests;
 
 /** Unusable guests end with exit code 2 and one line that says why. */
 class BadGuestTest {
@@ -123,7 +124,21 @@ class BadGuestTest {
     assertRefused("--cpu full is for riscv64", "hello", "--arch=amd64", "--cpu=full");
     assertRefused("--cpu x86-64-v3 is for amd64", "hello", "--cpu=x86-64-v3");
     assertRefused("--dump-dtb works only with riscv64", "hello-amd64", "--dump-dtb=" + folder);
-    assertRefused("cannot be combined with a service", "shop", "--arch=amd64", "--container=shop");
+    assertRefused("hello-amd64, kv-amd64", "linux-none", "--arch=amd64");
+    assertRefused("image linux --arch amd64 --package", "linux-none", "--arch=amd64");
+  }
+
+  @Test
+  @EnabledOnOs(architectures = "amd64")
+  void kernelMustFitTheProgramsOfItsGuest() throws IOException {
+    Files.copy(Guests.existing("hello"), folder.resolve("own"));
+    Files.writeString(folder.resolve("programs"), "");
+    Files.writeString(folder.resolve("guest.properties"), "kernel=own\ninitrd=programs\n");
+
+    assertRefused(
+        "is for amd64, and the programs of",
+        folder.toString(),
+        "--kernel=" + Guests.existing("hello-amd64"));
   }
 
   @Test

@@ -42,6 +42,9 @@ import vmft.tls.TlsSettings;
  * thread.
  */
 public final class RunningReplica implements AutoCloseable {
+  /** Longer than a new replica needs to start and join on a busy computer. */
+  private static final Duration FIRST_BACKUP = Duration.ofSeconds(40);
+
   /** The arbiter may start later than the replicas of a new machine. */
   private static final Duration ARBITER_START = Duration.ofSeconds(30);
 
@@ -95,11 +98,15 @@ public final class RunningReplica implements AutoCloseable {
       }
     }
 
-    /** The same replica, whose guest stands still until it has had a backup. */
+    /**
+     * The same replica, whose guest stands still until it has had a backup. It gives up after a
+     * while, because no host may have room for one.
+     */
     public Parts waitingForBackup() {
       AtomicBoolean wasProtected = new AtomicBoolean();
+      long end = System.nanoTime() + FIRST_BACKUP.toNanos();
       return with(
-          world.waitingFor(wasProtected::get),
+          world.waitingFor(() -> wasProtected.get() || System.nanoTime() - end > 0),
           milestones.andThen(
               it -> wasProtected.compareAndSet(false, it.kind() == Milestone.Kind.PROTECTED)));
     }

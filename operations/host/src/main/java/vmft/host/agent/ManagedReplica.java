@@ -30,6 +30,7 @@ import vmft.host.loops.LocalReplica;
 import vmft.host.loops.ReplicaLifecycle;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
+import vmft.host.records.Obstacle;
 import vmft.host.records.Reach;
 import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
@@ -274,8 +275,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     } else {
       machine.disk().beginOncePaired();
       replica =
-          elected(parts, with)
-              .orElseThrow(() -> new IOException("another host has just started " + name()));
+          elected(parts, with).orElseThrow(() -> new IOException(Obstacle.LOST_RACE + name()));
       ready = "%s %s on this host (process %d).".formatted(name(), how(), process);
       if (!lifecycle.seen().description().detached()) {
         ready += Program.named(" To protect it, type on another one: ./vmft up ") + name();
@@ -321,7 +321,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     return RunningReplica.elected(parts, resumed.get().at(), trace);
   }
 
-  /** On one computer a backup is sure to come. Services boot meanwhile, to answer sooner. */
+  /** On one computer a backup comes at once. Services boot meanwhile, to answer sooner. */
   private boolean waitsForBackup() {
     return hosts.localFolder().isPresent() && !blueprint.hasServices();
   }

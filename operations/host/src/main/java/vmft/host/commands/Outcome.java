@@ -20,9 +20,11 @@ import vmft.host.decisions.Relief;
 import vmft.host.loops.Notes;
 import vmft.host.loops.Poll;
 import vmft.host.loops.StopOutcome;
+import vmft.host.records.Fitness;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
+import vmft.host.records.Obstacle;
 import vmft.protocol.ReplicaState;
 
 /** Waits until the hosts have done what a command has asked for, and says how that went. */
@@ -103,7 +105,7 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
       for (String complaint : fleet.complaints(now.machine())) {
         if (reported.add(complaint)) {
           String limits =
-              registry.hosts().localFolder().isEmpty()
+              registry.hosts().localFolder().isEmpty() || !hasFailedReplica(fleet, now.machine())
                   ? ""
                   : Program.named(". To try with other limits or variables, first: ./vmft stop ")
                       + name;
@@ -181,5 +183,12 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
   public String stop() throws IOException, InterruptedException {
     boolean secondCopy = registry.hosts().localFolder().isEmpty();
     return RemoteCluster.run(registry, progress, it -> new StopOutcome(it, name).await(secondCopy));
+  }
+
+  /** A lack of room or memory has nothing to do with how the hosts were started. */
+  private static boolean hasFailedReplica(Fleet fleet, MachineRecord machine) {
+    return fleet.hosts().stream()
+        .flatMap(it -> new Fitness(it, machine).reported().stream())
+        .anyMatch(it -> it.kind() == Obstacle.Kind.PROCESS || it.kind() == Obstacle.Kind.FAILURE);
   }
 }

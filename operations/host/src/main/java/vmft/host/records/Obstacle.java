@@ -13,6 +13,9 @@ public record Obstacle(Kind kind, String text) {
   /** A record has room for 255 bytes, with the kind. */
   private static final int MAX_TEXT = 232;
 
+  /** The last words of a replica that has lost the race for a machine, which is no failure. */
+  public static final String LOST_RACE = "another host has just started ";
+
   /** What an obstacle means for a host's next replica. */
   public enum Effect {
     /** The host gets none. */
