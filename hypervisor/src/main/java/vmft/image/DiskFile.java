@@ -94,6 +94,10 @@ public final class DiskFile implements DiskImage, AutoCloseable {
     return bytes;
   }
 
+  public Path path() {
+    return path;
+  }
+
   /** Digest of the whole image, 64 hexadecimal digits. */
   public String sha256() {
     return sha256;

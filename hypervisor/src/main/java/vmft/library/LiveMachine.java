@@ -145,10 +145,19 @@ public final class LiveMachine extends View implements VirtualMachine {
   public RunLoop.Turn turn(long bound) {
     requireNoFailure();
     try {
-      return Failures.translating(() -> loop.turn(System.nanoTime(), bound));
+      markTime();
+      RunLoop.Turn turn = Failures.translating(() -> loop.turn(System.nanoTime(), bound));
+      markTime();
+      return turn;
     } catch (MachineException e) {
       failure = e;
       throw e;
+    }
+  }
+
+  private void markTime() {
+    if (trace != null) {
+      trace.marks().clock(count(), ticks());
     }
   }
 

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import vmft.log.LogEntry;
+import vmft.log.MarkSink;
 import vmft.store.TraceCheckpoints;
 import vmft.trace.TraceWriter;
 
@@ -24,6 +25,10 @@ final class TraceFile {
       TraceCheckpoints.delete(path);
     }
     writer = TraceWriter.create(path, origin.traceHeader(), line -> problem = line);
+  }
+
+  MarkSink marks() {
+    return writer;
   }
 
   void append(LogEntry entry) {

@@ -5,7 +5,6 @@ import java.math.BigDecimal;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import vmft.log.LogEntry.ClockRead;
 
 /**
  * A point of a recording as people name it: a number of instructions, or a time on the guest's
@@ -42,18 +41,9 @@ public record Moment(long count, long ticks) {
         -1, new BigDecimal(match.group(2)).multiply(BigDecimal.valueOf(unit)).longValue());
   }
 
-  /** The count at which the guest first saw this time; the largest one if it never did. */
+  /** The count at which the guest has reached this moment; the largest one if it never has. */
   public long in(Recording recording) throws IOException {
-    if (count >= 0) {
-      return count;
-    }
-    Recording.Entries entries = recording.from(0);
-    while (entries.hasNext()) {
-      if (entries.next() instanceof ClockRead read && read.ticks() >= ticks) {
-        return read.count();
-      }
-    }
-    return Long.MAX_VALUE;
+    return count >= 0 ? count : GuestTimes.countAt(recording, ticks);
   }
 
   boolean isBefore(long otherCount, long otherTicks) {

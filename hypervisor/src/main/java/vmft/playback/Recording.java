@@ -3,6 +3,7 @@ package vmft.playback;
 import java.io.IOException;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
+import vmft.log.Mark;
 import vmft.trace.TraceReader;
 
 /** The log of a machine: a trace file, or what a running machine has recorded so far. */
@@ -17,6 +18,16 @@ public interface Recording {
 
     LogEntry next() throws IOException;
   }
+
+  /** Marks of the kind {@link Mark.Kind#CLOCK}, in order. */
+  @FunctionalInterface
+  interface Clock {
+    /** Null after the last one. */
+    Mark next() throws IOException;
+  }
+
+  /** Reads the marks of guest time. Traces of releases up to 1.1 have none. */
+  Clock clock();
 
   /** Reads the entries from the first one with at least this instruction count. */
   Entries from(long count) throws IOException;
@@ -46,6 +57,12 @@ public interface Recording {
       @Override
       public Entries from(LogPosition position) throws IOException {
         return entries(trace.fromPosition(position), end.value() - position.value());
+      }
+
+      @Override
+      public Clock clock() {
+        TraceReader.Marks marks = trace.marks();
+        return () -> marks.next(Mark.Kind.CLOCK);
       }
 
       @Override

@@ -218,6 +218,11 @@ public final class StoredPast implements Recording, Starts, AutoCloseable {
   }
 
   @Override
+  public Clock clock() {
+    return log.clock()::get;
+  }
+
+  @Override
   public boolean isComplete() {
     return true;
   }

@@ -58,16 +58,18 @@ public final class TracedMachine {
     this.config = config();
     requireDevices();
     GuestFiles recorded = withMovedStart(recordedFiles());
-    this.files = recorded.overriddenBy(named);
     boolean imageNamed = !named.withDisk(null).withSnapshot(null).equals(GuestFiles.NONE);
-    this.image = imageNamed ? Guests.load(files, config) : findImage(recorded);
+    Found found = imageNamed ? load(recorded.overriddenBy(named)) : findImage(recorded);
+    this.image = found.image();
+    GuestFiles chosen = found.files().withDisk(recorded.disk()).overriddenBy(named);
     requireSame(
         "guest image", image.name(), ImageIdentity.of(header.identity()).image(), image.sha256());
     // The log contains all data from a remote disk, so only a disk image is needed.
     this.disk =
         config.disk().orElse(null) instanceof ImageDisk expected
-            ? openDisk(expected, files.disk())
+            ? findDisk(expected, chosen, named.disk() == null)
             : null;
+    this.files = disk == null ? chosen : chosen.withDisk(disk.path());
     this.snapshot =
         ImageIdentity.of(header.identity()).snapshot() != null
             ? openSnapshot(files.snapshot())
@@ -106,8 +108,8 @@ public final class TracedMachine {
 
   /**
    * @param source the file or the replica that the header is from
-   * @param named files chosen by the user. Others are taken from where the recording found them, or
-   *     from the guests included in vmft.
+   * @param named files chosen by the user. Others are taken from the {@link KeptGuest}, from where
+   *     the recording found them, or from the guests included in vmft.
    * @throws OtherRelease if only another release can replay the trace
    */
   public static TracedMachine of(Path source, TraceHeader header, GuestFiles named) {
@@ -230,7 +232,7 @@ public final class TracedMachine {
             "the machine is off at count %d; choose an earlier moment with --at",
             machine.count());
       }
-      SnapshotFile.write(file, header.identity(), header.guestFiles(), machine);
+      SnapshotFile.write(file, header.identity(), files.map(Path::toAbsolutePath).text(), machine);
     } catch (DivergenceException e) {
       throw failure(Failure.DIVERGED, "%s", e.getMessage());
     }
@@ -261,12 +263,29 @@ public final class TracedMachine {
     return Files.exists(beside) ? recorded.withSnapshot(beside) : recorded;
   }
 
-  private GuestImage findImage(GuestFiles recorded) {
+  private record Found(GuestFiles files, GuestImage image) {}
+
+  private Found load(GuestFiles candidate) {
+    return new Found(candidate, Guests.load(candidate, config));
+  }
+
+  /** Empty if the files have become something that is no guest. */
+  private Stream<Found> tryToLoad(GuestFiles candidate) {
+    try {
+      return Stream.of(load(candidate));
+    } catch (VmftException e) {
+      return Stream.empty();
+    }
+  }
+
+  /** The original files come first, because symbols and sources lie beside them. */
+  private Found findImage(GuestFiles recorded) {
     GuestFiles included = recorded.map(path -> Guests.resolve(path.toFile().getName()));
-    return Stream.of(recorded, included)
+    return Stream.of(
+            recorded, KeptGuest.of(source, recorded), included.withSnapshot(recorded.snapshot()))
         .filter(files -> files.isStartable() && files.exist())
-        .map(files -> Guests.load(files, config))
-        .filter(found -> found.sha256().equals(ImageIdentity.of(header.identity()).image()))
+        .flatMap(this::tryToLoad)
+        .filter(found -> found.image().sha256().equals(ImageIdentity.of(header.identity()).image()))
         .findFirst()
         .orElseThrow(
             () ->
@@ -278,6 +297,18 @@ public final class TracedMachine {
                     ImageIdentity.of(header.identity()).image(),
                     caller.option.apply(
                         source.toAbsolutePath().equals(recorded.snapshot()) ? "kernel" : "image")));
+  }
+
+  private DiskFile findDisk(ImageDisk recorded, GuestFiles chosen, boolean mayBeKept) {
+    Path kept = KeptGuest.of(source, chosen).disk();
+    if (mayBeKept && kept != null && Files.isRegularFile(kept)) {
+      try {
+        return openDisk(recorded, kept);
+      } catch (VmftException e) {
+        // It belongs to an earlier trace of this name.
+      }
+    }
+    return openDisk(recorded, chosen.disk());
   }
 
   private DiskFile openDisk(ImageDisk recorded, Path path) {

@@ -195,10 +195,15 @@ public final class Recorder implements EventSource {
     return !bufferWait.holds(bytes, machine.needsMoreBuffers(bytes), now);
   }
 
-  /** Reads the clock in any case, because the time that a guest has waited has passed for it. */
-  private boolean timerExpired(ReplayableMachine machine, long now) {
+  /** Guest time at this stop. The time that a guest has waited has passed for it. */
+  public long readClock(ReplayableMachine machine, long now) {
     long count = machine.count();
-    long ticks = machine.waiting() ? clock.readWaiting(now, count) : clock.read(now, count);
+    return machine.waiting() ? clock.readWaiting(now, count) : clock.read(now, count);
+  }
+
+  /** Reads the clock in any case. */
+  private boolean timerExpired(ReplayableMachine machine, long now) {
+    long ticks = readClock(machine, now);
     long deadline = machine.timerDeadline();
     boolean due = deadline >= 0 && clock.ticksAt(now) >= deadline;
     timerCount = due ? clock.countAt(deadline) : Long.MAX_VALUE;

@@ -6,8 +6,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.function.Supplier;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
+import vmft.log.Mark;
 import vmft.store.LogReader.Place;
 import vmft.store.LogRecord.Header;
 
@@ -23,7 +25,7 @@ public final class StoredLog {
    *
    * @param horizon no earlier entry has a larger count
    */
-  private record Mark(Place place, long horizon) {}
+  private record Bookmark(Place place, long horizon) {}
 
   /**
    * A point at which a replay can end.
@@ -35,7 +37,7 @@ public final class StoredLog {
   public record Cut(long records, long position, long horizon, long millis) {}
 
   private final LogReader reader;
-  private final List<Mark> marks = new ArrayList<>();
+  private final List<Bookmark> marks = new ArrayList<>();
   private Place end;
   private Optional<String> damage = Optional.empty();
 
@@ -61,7 +63,7 @@ public final class StoredLog {
     for (long records = 0; ; records++) {
       end = cursor.place();
       if (records % RECORDS_PER_MARK == 0) {
-        marks.add(new Mark(end, horizon));
+        marks.add(new Bookmark(end, horizon));
       }
       LogRecord record = cursor.next();
       if (record == null) {
@@ -97,14 +99,45 @@ public final class StoredLog {
     return Optional.ofNullable(last);
   }
 
+  /**
+   * Supplies marks of guest time, and then null. A record follows its entries closely, so its time
+   * counts for all of them: it gets a mark at each end.
+   */
+  public Supplier<Mark> clock() {
+    LogReader.Cursor cursor = reader.fromStart();
+    return new Supplier<>() {
+      private Mark recordEnd;
+      private boolean endIsNext;
+
+      @Override
+      public Mark get() {
+        if (endIsNext) {
+          endIsNext = false;
+          return recordEnd;
+        }
+        while (!cursor.place().equals(end)) {
+          if (cursor.next() instanceof LogRecord.Entries entries) {
+            Mark previous = recordEnd;
+            recordEnd = Mark.clock(cursor.place().position(), entries.horizon(), entries.ticks());
+            endIsNext = previous != null;
+            return endIsNext
+                ? Mark.clock(previous.position(), previous.count(), entries.ticks())
+                : recordEnd;
+          }
+        }
+        return null;
+      }
+    };
+  }
+
   public void replay(StoreReplay replay, Cut until) {
     replay.runTo(reader, until.records);
   }
 
   /** The entries that have at least this position and this count. */
   public Iterator<LogEntry> from(long position, long count) {
-    Mark first = marks.get(0);
-    for (Mark mark : marks) {
+    Bookmark first = marks.get(0);
+    for (Bookmark mark : marks) {
       first = mark.place.position() <= position || mark.horizon < count ? mark : first;
     }
     LogReader.Cursor cursor = reader.from(first.place);

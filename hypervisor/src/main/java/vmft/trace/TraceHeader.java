@@ -27,7 +27,10 @@ public record TraceHeader(
     long startedAtMillis,
     String guestFiles) {
   /** Increased by every change an older reader cannot ignore. */
-  private static final int FORMAT_VERSION = 1;
+  private static final int FORMAT_VERSION = 2;
+
+  /** The format of releases up to 1.1, which has no marks. */
+  private static final int OLDEST_FORMAT_VERSION = 1;
 
   static final byte[] MAGIC = "vmftrace".getBytes(US_ASCII);
 
@@ -52,11 +55,12 @@ public record TraceHeader(
     if (start.remaining() < PREAMBLE_BYTES || (mismatch >= 0 && mismatch < MAGIC.length)) {
       throw new MalformedDataException("not a vmft trace file");
     }
-    if (mismatch >= 0) {
+    int format = start.getInt(MAGIC.length);
+    if (format < OLDEST_FORMAT_VERSION || format > FORMAT_VERSION) {
       throw new MalformedDataException(
           String.format(
-              "expected trace format %d, found %d; read it with the vmft version that wrote it",
-              FORMAT_VERSION, start.getInt(MAGIC.length)));
+              "expected trace format %d to %d, found %d; read it with the vmft version that wrote it",
+              OLDEST_FORMAT_VERSION, FORMAT_VERSION, format));
     }
   }
 

@@ -12,11 +12,13 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
 import vmft.log.MalformedDataException;
+import vmft.log.Mark;
 import vmft.trace.TraceEnding.Kind;
 
 /**
@@ -29,7 +31,11 @@ public final class TraceReader implements AutoCloseable {
   private final long fileSize;
   private final TraceHeader header;
   private final List<TraceBlock> blocks = new ArrayList<>();
+  private final long firstSection;
   private final TraceEnding ending;
+
+  /** Where blocks and marks end in the file. */
+  private long contentEnd;
 
   private TraceReader(Path path, SeekableByteChannel file)
       throws IOException, MalformedDataException {
@@ -39,10 +45,8 @@ public final class TraceReader implements AutoCloseable {
     TraceHeader.checkPreamble(read(0, (int) Math.min(fileSize, TraceHeader.PREAMBLE_BYTES)));
     TraceSection section = readSection(TraceHeader.PREAMBLE_BYTES, TraceSection.Kind.HEADER);
     this.header = TraceHeader.fromSection(section);
-    this.ending =
-        readIndex()
-            ? new TraceEnding(Kind.COMPLETE, fileSize, "")
-            : scan(TraceHeader.PREAMBLE_BYTES + section.sizeInFile());
+    this.firstSection = (long) TraceHeader.PREAMBLE_BYTES + section.sizeInFile();
+    this.ending = readIndex() ? new TraceEnding(Kind.COMPLETE, fileSize, "") : scan();
   }
 
   /** Whether a file begins like a trace. */
@@ -93,6 +97,7 @@ public final class TraceReader implements AutoCloseable {
       while (index.hasRemaining()) {
         blocks.add(TraceBlock.getFrom(index));
       }
+      contentEnd = indexOffset;
       return true;
     } catch (EOFException | MalformedDataException | BufferUnderflowException e) {
       blocks.clear();
@@ -101,20 +106,24 @@ public final class TraceReader implements AutoCloseable {
   }
 
   /** Finds the blocks of a file without index by reading it from the first block on. */
-  private TraceEnding scan(long firstBlock) throws IOException {
-    long offset = firstBlock;
+  private TraceEnding scan() throws IOException {
+    long offset = firstSection;
     try {
       LogPosition next = LogPosition.START;
       TraceSection section = readSection(offset);
-      while (section.kind() == TraceSection.Kind.BLOCK) {
-        TraceBlock block = TraceBlock.fromSection(section, offset);
-        if (!block.first().equals(next)) {
-          throw new MalformedDataException(
-              "expected a block with entry " + next + ", found one with entry " + block.first());
+      while (section.kind() == TraceSection.Kind.BLOCK
+          || section.kind() == TraceSection.Kind.MARKS) {
+        if (section.kind() == TraceSection.Kind.BLOCK) {
+          TraceBlock block = TraceBlock.fromSection(section, offset);
+          if (!block.first().equals(next)) {
+            throw new MalformedDataException(
+                "expected a block with entry " + next + ", found one with entry " + block.first());
+          }
+          blocks.add(block);
+          next = block.end();
         }
-        blocks.add(block);
-        next = block.end();
         offset += section.sizeInFile();
+        contentEnd = offset;
         section = readSection(offset);
       }
       offset += readSection(offset, TraceSection.Kind.INDEX).sizeInFile();
@@ -156,6 +165,11 @@ public final class TraceReader implements AutoCloseable {
 
   private TraceException damaged(TraceEnding where) {
     return new TraceException(path, where + "; the entries before it are valid");
+  }
+
+  /** Reads the marks, in the order in which they were made. */
+  public Marks marks() {
+    return new Marks();
   }
 
   /** Reads all entries. */
@@ -240,6 +254,59 @@ public final class TraceReader implements AutoCloseable {
       }
     }
     return buffer.flip();
+  }
+
+  /** Reads marks one by one. */
+  public final class Marks {
+    private long offset = firstSection;
+    private Iterator<Mark> ready = Collections.emptyIterator();
+
+    /** The first block that is not before the offset. */
+    private int block;
+
+    private Marks() {}
+
+    /**
+     * @return null after the last one
+     * @throws TraceException if the file is damaged here
+     */
+    public Mark next() throws IOException {
+      try {
+        while (!ready.hasNext() && offset < contentEnd) {
+          if (block < blocks.size() && blocks.get(block).offset() == offset) {
+            int length = read(offset + 1, Integer.BYTES).getInt();
+            if (length < 0 || length > contentEnd - offset - TraceSection.HEADER_BYTES) {
+              throw new MalformedDataException("a block is longer than the trace");
+            }
+            offset += TraceSection.HEADER_BYTES + (long) length;
+            block++;
+          } else {
+            TraceSection section = readSection(offset, TraceSection.Kind.MARKS);
+            ready = MarkCodec.fromSection(section).iterator();
+            offset += section.sizeInFile();
+          }
+        }
+      } catch (EOFException | MalformedDataException e) {
+        throw damaged(new TraceEnding(Kind.DAMAGED, offset, e.getMessage()));
+      }
+      return ready.hasNext() ? ready.next() : null;
+    }
+
+    /** Skips the marks that precede a block in the file. */
+    Marks from(int number) {
+      block = number;
+      offset = blocks.get(number).offset();
+      return this;
+    }
+
+    /** The next mark of one kind; otherwise like {@link #next()}. */
+    public Mark next(Mark.Kind kind) throws IOException {
+      Mark mark = next();
+      while (mark != null && mark.kind() != kind) {
+        mark = next();
+      }
+      return mark;
+    }
   }
 
   /** Reads entries one by one. */

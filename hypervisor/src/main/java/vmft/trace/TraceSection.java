@@ -5,9 +5,9 @@ import java.util.Locale;
 import vmft.core.Checksum;
 
 /**
- * A trace file is a fixed preamble followed by sections: the header, the blocks of log entries, an
- * index of the blocks, and a footer that points to the index. A file without index and footer was
- * not closed. Each section is
+ * A trace file is a fixed preamble followed by sections: the header, the blocks of log entries with
+ * marks between them, an index of the blocks, and a footer that points to the index. A file without
+ * index and footer was not closed. Each section is
  *
  * <pre>
  *   kind (1 byte) | length of body (4) | CRC32C of kind, length and body (4) | body
@@ -20,6 +20,7 @@ record TraceSection(Kind kind, ByteBuffer body) {
   enum Kind {
     HEADER('H', 1 << 20),
     BLOCK('B', TraceBlock.MAX_BODY_BYTES),
+    MARKS('M', MarkCodec.MAX_BODY_BYTES),
     INDEX('I', Integer.MAX_VALUE - HEADER_BYTES),
     /** The offset of the index. */
     FOOTER('F', Long.BYTES);

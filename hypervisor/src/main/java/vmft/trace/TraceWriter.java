@@ -8,17 +8,23 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.core.Daemon;
 import vmft.core.DurableFile;
+import vmft.engine.GuestClock;
 import vmft.log.EntryEncoder;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
+import vmft.log.Mark;
+import vmft.log.MarkSink;
 
 /**
  * Writes a log to a trace file. {@link #append} only packs the entry in memory; a thread compresses
@@ -27,13 +33,13 @@ import vmft.log.LogPosition;
  * <p>Neither a write error nor a slow disk may stop the machine: it is reported once, and later
  * entries are dropped. Methods may be called from any thread.
  */
-public final class TraceWriter implements AutoCloseable {
+public final class TraceWriter implements MarkSink, AutoCloseable {
   /** Blocks waiting for a disk that {@link #keepsUp}: about 1 MiB. */
   private static final int COMFORTABLE_BLOCKS = 16;
 
   /**
-   * Blocks waiting for the disk: about 32 MiB, enough for a stall of a minute at usual rates. When
-   * the queue is full, the trace ends, because one with gaps is worthless.
+   * Blocks waiting for the disk: about 32 MiB and their marks, enough for a stall of a minute at
+   * usual rates. When the queue is full, the trace ends, because one with gaps is worthless.
    */
   static final int MAX_QUEUED_BLOCKS = 512;
 
@@ -42,12 +48,15 @@ public final class TraceWriter implements AutoCloseable {
   private static final String CONSEQUENCE = "; tracing has stopped, the machine continues";
   private static final long CLOSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Packed entries on their way to the file. */
-  private record Block(LogPosition first, long firstCount, int entryCount, byte[] packed) {}
+  /** Packed entries and the marks made meanwhile, on their way to the file. One may be empty. */
+  private record Block(
+      LogPosition first, long firstCount, int entryCount, byte[] packed, List<Mark> marks) {}
 
   // The current block and the queue are guarded by this object's monitor.
   private final EntryEncoder current = new EntryEncoder();
   private final Deque<Block> queue = new ArrayDeque<>();
+  private final List<Mark> marks = new ArrayList<>();
+  private final ClockMarks clock = new ClockMarks(this::add);
   private LogPosition first = LogPosition.START;
   private long firstCount;
   private long startedNanos;
@@ -60,10 +69,15 @@ public final class TraceWriter implements AutoCloseable {
   private final List<TraceBlock> index = new ArrayList<>();
   private long fileSize;
 
+  /** When the trace was started, in monotonic nanoseconds. */
+  private final long originNanos;
+
   private final Consumer<String> onFailure;
   private final Thread thread = Daemon.unstarted("trace-writer", this::run);
 
-  private TraceWriter(WritableByteChannel file, Consumer<String> onFailure) {
+  private TraceWriter(WritableByteChannel file, TraceHeader header, Consumer<String> onFailure) {
+    Duration age = Duration.between(Instant.ofEpochMilli(header.startedAtMillis()), Instant.now());
+    this.originNanos = System.nanoTime() - TimeUnit.NANOSECONDS.convert(age);
     this.file = file;
     this.onFailure = onFailure;
   }
@@ -94,7 +108,7 @@ public final class TraceWriter implements AutoCloseable {
 
   static TraceWriter create(
       WritableByteChannel file, TraceHeader header, Consumer<String> onFailure) throws IOException {
-    TraceWriter writer = new TraceWriter(file, onFailure);
+    TraceWriter writer = new TraceWriter(file, header, onFailure);
     try {
       writer.write(TraceHeader.preamble());
       writer.write(header.toSection().encode());
@@ -125,9 +139,17 @@ public final class TraceWriter implements AutoCloseable {
       }
       TraceBlock cut = blocks.get(number);
       List<LogEntry> again = old.entries(cut).subList(0, (int) (kept - cut.first().value()));
+      List<Mark> marksAgain = new ArrayList<>();
+      TraceReader.Marks later = old.marks().from(number);
+      for (Mark mark = later.next(); mark != null; mark = later.next()) {
+        if (mark.position() < kept || (mark.position() == kept && mark.kind() != Mark.Kind.CLOCK)) {
+          marksAgain.add(mark);
+        }
+      }
       FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE);
       TraceWriter writer =
-          new TraceWriter(file, failure -> onFailure.accept("trace " + path + ": " + failure));
+          new TraceWriter(
+              file, old.header(), failure -> onFailure.accept("trace " + path + ": " + failure));
       try {
         file.truncate(cut.offset()).position(cut.offset());
       } catch (IOException e) {
@@ -138,6 +160,7 @@ public final class TraceWriter implements AutoCloseable {
       writer.fileSize = cut.offset();
       writer.first = cut.first();
       again.forEach(writer::append);
+      marksAgain.forEach(writer::add);
       writer.thread.start();
       return writer;
     }
@@ -153,9 +176,10 @@ public final class TraceWriter implements AutoCloseable {
     if (closed || failed) {
       return;
     }
+    clock.beforeEntry();
+    startBlockIfEmpty();
     if (current.entryCount() == 0) {
       firstCount = entry.count();
-      startedNanos = System.nanoTime();
     }
     current.append(entry);
     if (current.sizeInBytes() >= TraceBlock.FULL_AT_BYTES) {
@@ -163,9 +187,46 @@ public final class TraceWriter implements AutoCloseable {
     }
   }
 
+  @Override
+  public synchronized void clock(long count, long ticks) {
+    clock.onReading(end(), count, ticks);
+  }
+
+  @Override
+  public synchronized void mark(Mark.Kind kind, long entriesAfter, long count, byte[] data) {
+    long ticks = Math.max(0, System.nanoTime() - originNanos) / GuestClock.NANOS_PER_TICK;
+    byte[] head = Arrays.copyOf(data, Math.min(data.length, Mark.MAX_DATA_BYTES));
+    add(new Mark(kind, Math.max(0, end() - entriesAfter), count, ticks, head));
+  }
+
+  private long end() {
+    return first.value() + current.entryCount();
+  }
+
+  private synchronized void add(Mark mark) {
+    if (closed || failed) {
+      return;
+    }
+    startBlockIfEmpty();
+    marks.add(mark);
+    if (marks.size() == MarkCodec.MAX_MARKS) {
+      endBlock();
+    }
+  }
+
+  private boolean isEmpty() {
+    return current.entryCount() == 0 && marks.isEmpty();
+  }
+
+  private void startBlockIfEmpty() {
+    if (isEmpty()) {
+      startedNanos = System.nanoTime();
+    }
+  }
+
   /** Queues the current block. If there is no room, the trace ends with the last one that fits. */
   synchronized void endBlock() {
-    if (current.entryCount() == 0) { // the writer thread has taken it
+    if (isEmpty()) { // the writer thread has taken it
       return;
     }
     Block block = takeCurrent();
@@ -180,7 +241,8 @@ public final class TraceWriter implements AutoCloseable {
 
   private Block takeCurrent() {
     int entryCount = current.entryCount();
-    Block block = new Block(first, firstCount, entryCount, current.take());
+    Block block = new Block(first, firstCount, entryCount, current.take(), List.copyOf(marks));
+    marks.clear();
     first = first.plus(entryCount);
     return block;
   }
@@ -223,15 +285,7 @@ public final class TraceWriter implements AutoCloseable {
   private void run() {
     try (file) {
       for (Block block = nextBlock(); block != null; block = nextBlock()) {
-        TraceBlock described =
-            new TraceBlock(
-                fileSize,
-                block.first(),
-                block.firstCount(),
-                block.entryCount(),
-                System.currentTimeMillis());
-        index.add(described);
-        write(described.toSection(block.packed()).encode());
+        writeBlock(block);
       }
       if (isComplete()) {
         writeIndex();
@@ -244,6 +298,23 @@ public final class TraceWriter implements AutoCloseable {
     }
   }
 
+  private void writeBlock(Block block) throws IOException {
+    if (block.entryCount() > 0) {
+      TraceBlock described =
+          new TraceBlock(
+              fileSize,
+              block.first(),
+              block.firstCount(),
+              block.entryCount(),
+              System.currentTimeMillis());
+      index.add(described);
+      write(described.toSection(block.packed()).encode());
+    }
+    if (!block.marks().isEmpty()) {
+      write(MarkCodec.toSection(block.marks()).encode());
+    }
+  }
+
   /** Waits for the next block to write; null once the writer is closed and nothing is left. */
   private synchronized Block nextBlock() throws InterruptedException {
     while (true) {
@@ -251,8 +322,7 @@ public final class TraceWriter implements AutoCloseable {
         notifyAll();
         return queue.remove();
       }
-      if (current.entryCount() > 0
-          && (closed || System.nanoTime() - startedNanos >= MAX_BLOCK_AGE_NANOS)) {
+      if (!isEmpty() && (closed || System.nanoTime() - startedNanos >= MAX_BLOCK_AGE_NANOS)) {
         return takeCurrent();
       }
       if (closed || failed) {

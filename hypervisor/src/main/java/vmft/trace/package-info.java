@@ -5,7 +5,7 @@
  * <p>Numbers are big-endian:
  *
  * <pre>
- *   file:     "vmftrace" | u32: 1 | header | block | ... | index | footer
+ *   file:     "vmftrace" | u32: 2 | header | block | marks | ... | index | footer
  *   section:  kind (1) | length (4) | CRC32C of kind, length and body (4) | body
  * </pre>
  *
@@ -13,6 +13,7 @@
  *   <li>{@code H}, header: the {@code TraceHeader} of {@code trace.proto}.
  *   <li>{@code B}, block: first position (8), first count (8), number of entries (4), wall clock in
  *       ms since 1970 (8), packed size (4), entries compressed with zstd.
+ *   <li>{@code M}, marks: see {@code MarkCodec}. Any number follow a block. Format 1 has none.
  *   <li>{@code I}, index, for each block: file offset (8), first position (8), first count (8),
  *       number of entries (4), wall clock (8).
  *   <li>{@code F}, footer: offset of the index (8).

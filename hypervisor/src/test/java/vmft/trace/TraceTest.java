@@ -216,7 +216,7 @@ class TraceTest {
         .hasMessage(
             "trace "
                 + file
-                + ": expected trace format 1, found 9;"
+                + ": expected trace format 1 to 2, found 9;"
                 + " read it with the vmft version that wrote it");
   }
 }

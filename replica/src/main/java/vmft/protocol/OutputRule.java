@@ -157,6 +157,11 @@ public final class OutputRule {
     return discarded;
   }
 
+  /** The backup holds the log up to here. */
+  LogPosition acknowledgedEnd() {
+    return acknowledgedEnd;
+  }
+
   /** Outputs with entries before this position are known to have left. */
   public LogPosition releasedEnd() {
     return releasedEnd;

@@ -9,6 +9,7 @@ import vmft.channel.Peer;
 import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.log.Invariants;
+import vmft.log.LogPosition;
 import vmft.packet.Contact;
 import vmft.replay.Output;
 import vmft.tas.TestAndSet.Verdict;
@@ -280,6 +281,16 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   /** The outputs that may not have left yet, oldest first. */
   public final List<Output> held() {
     return shared.outputs().held();
+  }
+
+  /** See {@link OutputRule#acknowledgedEnd}. */
+  public final LogPosition acknowledgedEnd() {
+    return shared.outputs().acknowledgedEnd();
+  }
+
+  /** See {@link OutputRule#releasedEnd}. */
+  public final LogPosition releasedEnd() {
+    return shared.outputs().releasedEnd();
   }
 
   public final ReplicaState state() {

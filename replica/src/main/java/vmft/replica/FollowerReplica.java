@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import vmft.channel.Message;
+import vmft.channel.ReplicaId;
 import vmft.console.ConsoleState;
 import vmft.console.ConsoleState.Phase;
 import vmft.device.disk.DiskAnswer;
@@ -100,7 +101,7 @@ public final class FollowerReplica extends Replica {
       ProtocolSettings settings,
       ReplicaPorts ports,
       Consumer<LogEntry> trace) {
-    super(machine, ports, new Milestones(ports));
+    super(machine, ports, new Milestones(machine, ports));
     this.settings = settings;
     this.trace = stored(trace, ports);
     this.disk = new FollowerDisk(machine, ports);
@@ -112,7 +113,10 @@ public final class FollowerReplica extends Replica {
             settings,
             log,
             takesDiskOver,
-            this.trace.andThen(loggedFrames::observe).andThen(disk::onReceived),
+            this.trace
+                .andThen(this::afterReceived)
+                .andThen(loggedFrames::observe)
+                .andThen(disk::onReceived),
             milestones);
     startLoop(0);
     machine.answerFromLog();
@@ -162,6 +166,35 @@ public final class FollowerReplica extends Replica {
     disk.onOpened();
     protocol.onDiskOpened();
     milestones.report(Milestone.Kind.DISK_OPENED, "");
+  }
+
+  /** A batch follows its entries closely, so its time counts for all of them. */
+  @Override
+  void receive(ReplicaId channel, Message message, long now) {
+    if (message instanceof Message.Batch batch && batch.first().equals(logEnd())) {
+      long ticks = Math.max(0, batch.guestTicks());
+      ports.marks().clock(log.horizon(), ticks);
+      super.receive(channel, message, now);
+      ports.marks().clock(log.horizon(), ticks);
+    } else {
+      super.receive(channel, message, now);
+    }
+  }
+
+  private void afterReceived(LogEntry entry) {
+    milestones.outputs.onLogged(log.lastOutputEnd());
+  }
+
+  @Override
+  void beforeSending(Message message) {
+    if (message instanceof Message.Acknowledgement acknowledgement) {
+      milestones.outputs.onAcknowledged(acknowledgement.receivedEnd(), logEnd());
+    }
+  }
+
+  @Override
+  LogPosition logEnd() {
+    return log.receivedEnd();
   }
 
   /** Only disk answers matter here; the primary gets the same frames and console bytes. */
@@ -324,6 +357,7 @@ public final class FollowerReplica extends Replica {
     if (output.kind() == OutputKind.FRAME) {
       address.observe(output.data());
     }
+    milestones.outputs.onProduced(output, entry, logEnd());
     protocol.onOutput(output, entry);
   }
 

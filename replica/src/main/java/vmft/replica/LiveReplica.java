@@ -76,6 +76,9 @@ public final class LiveReplica extends Replica {
 
   private boolean hasTurned;
 
+  /** Whether the last turn has kept the guest from its first instruction. */
+  private boolean waitsToStart;
+
   /** When the last turn began, if the guest has run on since. */
   private long runningSince = NOT_RUNNING;
 
@@ -243,6 +246,10 @@ public final class LiveReplica extends Replica {
       hasTurned = true;
       advanceStore(now); // or the outputs of this turn would leave without waiting for the store
     }
+    if (waitsToStart) { // or the guest would begin with a backlog of timer interrupts
+      clock.standStill(now - clock.originNanos());
+      machine.answerLive(clock);
+    }
     tickProtocol(now);
     boolean sending = snapshots.sendPart();
     boolean ran = runIfAllowed(now);
@@ -275,6 +282,7 @@ public final class LiveReplica extends Replica {
   private boolean runIfAllowed(long now) {
     debugging.updateHold(now);
     boolean allowed = mayRun();
+    waitsToStart = !allowed && machine.count() == 0 && !debugging.holdsGuest();
     if (allowed && !protocol.isUpgrading() && durability.isCheckpointDue(now)) {
       checkpoint();
     }
@@ -351,7 +359,11 @@ public final class LiveReplica extends Replica {
   private boolean runGuest(long now) {
     boolean follows = protocol.maySetWallClock() && !debugging.keepsMachine();
     recorder.followWallClock(follows ? ports.wallClockAt(now) : OptionalLong.empty(), now);
+    markTime(now);
     RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE, () -> limitRun(now));
+    if (machine.poweredOff()) {
+      markTime(ports.marks().timeAfter(now));
+    }
     disk.submitNew();
     if (disk.takeFlushRequested()) {
       protocol.onFlushRequested();
@@ -364,6 +376,12 @@ public final class LiveReplica extends Replica {
       offReason = "the guest is dead";
     }
     return turn == RunLoop.Turn.RAN;
+  }
+
+  private void markTime(long now) {
+    long ticks = recorder.readClock(machine, now);
+    ports.marks().clock(machine.count(), ticks);
+    ports.tether().onClock(machine.count(), ticks);
   }
 
   private void limitRun(long now) {
@@ -436,6 +454,7 @@ public final class LiveReplica extends Replica {
     if (output.kind() == OutputKind.FRAME) {
       address.observe(output.data());
     }
+    milestones.outputs.onProduced(output, entry, logEnd());
     protocol.onOutput(output, entry, disk.awaitedCount());
   }
 
@@ -490,6 +509,11 @@ public final class LiveReplica extends Replica {
   @Override
   LiveProtocol protocol() {
     return protocol;
+  }
+
+  @Override
+  LogPosition logEnd() {
+    return protocol.logEnd();
   }
 
   LiveDisk disk() {

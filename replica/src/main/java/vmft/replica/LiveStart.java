@@ -34,7 +34,7 @@ public record LiveStart(ReplayableMachine machine, Checkpoint from, Consumer<Log
   public LiveReplica unprotected(
       long epochNanos, DigestSchedule digests, ReplicaPorts ports, long now) {
     GuestClock clock = startMachine(epochNanos, now);
-    Milestones milestones = new Milestones(ports);
+    Milestones milestones = new Milestones(machine, ports);
     LiveProtocol protocol = LiveProtocol.unprotected(clock, stored(trace, ports), milestones);
     return new LiveReplica(machine, ports, milestones, protocol, clock, digests, past(ports));
   }
@@ -50,7 +50,7 @@ public record LiveStart(ReplayableMachine machine, Checkpoint from, Consumer<Log
       ReplicaPorts ports,
       long now) {
     GuestClock clock = startMachine(identity.powerOnEpochNanos(), now);
-    Milestones milestones = new Milestones(ports);
+    Milestones milestones = new Milestones(machine, ports);
     LiveProtocol protocol =
         LiveProtocol.elected(
             protectedFirst, identity, servers, settings, clock, stored(trace, ports), milestones);

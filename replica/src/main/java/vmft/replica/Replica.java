@@ -1,5 +1,7 @@
 package vmft.replica;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.Optional;
 import java.util.function.Consumer;
 import vmft.channel.Heartbeat;
@@ -8,6 +10,8 @@ import vmft.channel.Peer;
 import vmft.channel.ReplicaId;
 import vmft.console.ConsoleState;
 import vmft.log.LogEntry;
+import vmft.log.LogPosition;
+import vmft.log.Mark;
 import vmft.protocol.Action;
 import vmft.protocol.HaltCause;
 import vmft.protocol.Lifecycle;
@@ -44,14 +48,18 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
     return ports.durability().exists() ? trace.andThen(ports.durability()::append) : trace;
   }
 
-  /** Reports the steps of a replica's life to the operator. */
+  /** Reports the steps of a replica's life to the operator, and marks them in its trace. */
   static final class Milestones implements Lifecycle.Listener {
     private final ReplicaPorts ports;
+    private final ReplayableMachine machine;
+    final OutputMarks outputs;
     long now;
     private long lastMessageAt;
     private boolean clientsWait;
 
-    Milestones(ReplicaPorts ports) {
+    Milestones(ReplayableMachine machine, ReplicaPorts ports) {
+      this.machine = machine;
+      this.outputs = new OutputMarks(ports.marks());
       this.ports = ports;
     }
 
@@ -77,6 +85,8 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
 
     @Override
     public void onTransition(ReplicaState from, ReplicaState to, String reason) {
+      markOf(from, to)
+          .ifPresent(it -> ports.marks().mark(it, 0, machine.count(), reason.getBytes(UTF_8)));
       switch (to) {
         case CLAIMING_TO_STAY_LIVE -> report(Milestone.Kind.SUSPECTED, reason);
         case CLAIMING_TO_TAKE_OVER -> {
@@ -98,6 +108,24 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
           Milestone.Kind.STATE_CHANGED,
           from + " to " + to + ": " + reason,
           Facts.transition(from, to));
+    }
+
+    private static Optional<Mark.Kind> markOf(ReplicaState from, ReplicaState to) {
+      return Optional.ofNullable(
+          switch (to) {
+            case CLAIMING_TO_STAY_LIVE, CLAIMING_TO_TAKE_OVER -> Mark.Kind.SUSPECTED;
+            case HANDING_OVER -> Mark.Kind.HANDING_OVER;
+            case BACKUP -> Mark.Kind.JOINED;
+            case HALTED -> Mark.Kind.HALTED;
+            case UNPROTECTED, PRIMARY ->
+                switch (from) {
+                  case CATCHING_UP -> Mark.Kind.TOOK_OVER;
+                  case PAIRING, ADDING_BACKUP ->
+                      to == ReplicaState.PRIMARY ? Mark.Kind.PROTECTED : null;
+                  default -> Mark.Kind.STAYED_LIVE;
+                };
+            default -> null;
+          });
     }
 
     private void onLive(ReplicaState from, ReplicaState to, String reason) {
@@ -128,7 +156,7 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
   public final void onMessage(ReplicaId channel, Message message, long now) {
     milestones.now = now;
     milestones.lastMessageAt = now;
-    protocol().onMessage(channel, message, now);
+    receive(channel, message, now);
     carryOutActions();
   }
 
@@ -242,8 +270,10 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
   abstract ReplicaProtocol protocol();
 
   final void carryOutActions() {
+    milestones.outputs.onAcknowledged(protocol().acknowledgedEnd(), logEnd());
     for (Action action : protocol().takeActions()) {
       if (action instanceof Action.Send send) {
+        beforeSending(send.message());
         ports.send(send.channel(), send.message());
       } else if (action instanceof Action.SendHeartbeat beat) {
         ports.sendHeartbeat(beat.channel(), beat.heartbeat());
@@ -261,7 +291,17 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
       }
     }
     ports.flushOutputs();
+    milestones.outputs.onReleased(protocol().releasedEnd(), logEnd());
   }
+
+  /** End of the entries that this replica has recorded or received. */
+  abstract LogPosition logEnd();
+
+  void receive(ReplicaId channel, Message message, long now) {
+    protocol().onMessage(channel, message, now);
+  }
+
+  void beforeSending(Message message) {}
 
   /** Carries out an action that only this kind of replica knows. */
   abstract void carryOut(Action action);

@@ -9,6 +9,7 @@ import vmft.core.ByteRange;
 import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
+import vmft.log.MarkSink;
 import vmft.packet.Contact;
 import vmft.protocol.Action;
 import vmft.protocol.Action.AskArbiter;
@@ -51,6 +52,11 @@ public interface ReplicaPorts {
   /** What ties a machine without a backup to a debugger. */
   default Tether tether() {
     return Tether.NONE;
+  }
+
+  /** Takes marks for the replica's trace; always the same object. */
+  default MarkSink marks() {
+    return MarkSink.NONE;
   }
 
   /** The replica's store, with the rules for it; always the same object. */

@@ -25,6 +25,9 @@ public interface Tether {
     return false;
   }
 
+  /** See {@link vmft.log.MarkSink#clock}. */
+  default void onClock(long count, long ticks) {}
+
   default void afterTurn(LiveReplica replica) {}
 
   /** A backup joins, so nothing may wait for the debugger any more. */

@@ -8,6 +8,7 @@ import vmft.channel.Message;
 import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
+import vmft.log.MarkSink;
 import vmft.protocol.Action;
 import vmft.protocol.Action.AskArbiter;
 import vmft.replay.Output;
@@ -16,6 +17,7 @@ import vmft.replay.Output;
 public final class RecordedPorts implements ReplicaPorts {
   private final List<DiskRequest> submitted = new ArrayList<>();
   final List<Milestone> milestones = new ArrayList<>();
+  MarkSink marks = MarkSink.NONE;
   boolean keepsUp = true;
   boolean channelWritable = true;
   boolean diskReachable = true;
@@ -63,6 +65,11 @@ public final class RecordedPorts implements ReplicaPorts {
   @Override
   public boolean channelWritable(ReplicaId channel) {
     return channelWritable;
+  }
+
+  @Override
+  public MarkSink marks() {
+    return marks;
   }
 
   @Override

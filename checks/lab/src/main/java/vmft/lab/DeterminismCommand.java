@@ -65,7 +65,8 @@ final class DeterminismCommand extends RecordingCommand {
     if (runs < 1 || (digestEvery != null && digestEvery < 1)) {
       throw VmftException.badInput("--runs and --digest-every must be at least 1");
     }
-    options.useByDefault(options.wants(Architecture.AMD64) ? "privileged" : "torture-short");
+    boolean isAmd64 = options.wanted().equals(Optional.of(Architecture.AMD64));
+    options.useByDefault(isAmd64 ? "privileged" : "torture-short");
     return recordAndExamine(
         folder, digestEvery == null ? DIGESTS : DigestSchedule.every(digestEvery));
   }

@@ -2,10 +2,16 @@ package vmft.core;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Locale;
 
 /** Suggestions for mistyped names. */
 public final class Spelling {
   private Spelling() {}
+
+  /** For example "1 output" and "1,024 outputs". */
+  public static String counted(long number, String noun) {
+    return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
+  }
 
   /** Suggests the name that was probably meant; empty if none is similar. */
   public static String didYouMean(String typed, Collection<String> names) {

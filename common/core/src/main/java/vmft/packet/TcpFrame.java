@@ -25,13 +25,14 @@ public record TcpFrame(
   /** Offset of the checksum in the TCP header. */
   public static final int CHECKSUM_OFFSET = 16;
 
+  public static final int FLAGS_OFFSET = 13;
+
   private static final int VLAN = 0x8100;
   private static final int SERVICE_VLAN = 0x88a8;
   private static final int VLAN_BYTES = 4;
   private static final int TCP_BYTES = 20;
 
   private static final int SEQUENCE_OFFSET = 4;
-  private static final int FLAGS_OFFSET = 13;
   private static final int ACK = 0x10;
   private static final int PSH = 0x08;
 

@@ -13,7 +13,7 @@ import java.util.Objects;
  */
 @SuppressWarnings("ArrayRecordComponent") // never changed
 public record DiskRequest(long number, Operation operation, long offset, int length, byte[] data) {
-  private static final int HEADER_BYTES = 1 + 8 + 8 + 4;
+  public static final int HEADER_BYTES = 1 + 8 + 8 + 4;
   private static final byte[] NO_DATA = {};
 
   /** The operations of NBD. */

@@ -15,6 +15,7 @@ import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.Program;
 import vmft.core.VmftException;
+import vmft.event.Event;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
 import vmft.host.decisions.Placement;
@@ -58,6 +59,10 @@ final class Foreground {
   /** The exit code that a signal or a key has asked for; null until then. */
   private volatile Integer requestedCode;
 
+  /** The last process whose takeover has been reported; 0 for none. */
+  private long reportedHeir;
+
+  private boolean isRaw;
   private ConsoleScreen screen;
   private volatile ConsoleClient console;
 
@@ -95,7 +100,8 @@ final class Foreground {
     hosts.admit(temporary || bootsServices ? 1 : Integer.MAX_VALUE);
     hosts.wakeOnChanges();
     try (Terminal terminal = hasServices ? null : Terminal.raw()) {
-      screen = new ConsoleScreen(terminal != null && terminal.isTerminal());
+      isRaw = terminal != null && terminal.isTerminal();
+      screen = new ConsoleScreen(isRaw);
       while (requestedCode == null) {
         if (!look(hasServices, temporary) && hosts.closeIfIdle()) {
           return ExitStatus.OK.code();
@@ -159,6 +165,7 @@ final class Foreground {
     }
     if (wanted) {
       report(now);
+      reportTakeover(now);
     }
     return true;
   }
@@ -238,6 +245,7 @@ final class Foreground {
           now.report().orElseThrow().replicas().stream().map(ReplicaReport::process).toList();
       if (!processes.equals(pair)) {
         reportLoss(now);
+        reportTakeover(now);
         print(
             "PROTECTED: the machine runs in process %d, its backup is process %d. Try: kill -9 %1$d"
                 .formatted(processes.get(0), processes.get(1)));
@@ -261,6 +269,32 @@ final class Foreground {
     } else {
       gaps.onceItLasts(now.sentence());
     }
+  }
+
+  private void reportTakeover(Checkup now) {
+    now.holder()
+        .filter(it -> it.process() != reportedHeir && it.takeover() != null)
+        .ifPresent(
+            heir -> {
+              reportedHeir = heir.process();
+              takeoverSentence(heir.process(), heir.takeover()).ifPresent(this::print);
+            });
+  }
+
+  /**
+   * @param steps the primary's last message, the backup's suspicion, and so on until it is live
+   */
+  static Optional<String> takeoverSentence(long process, List<Event> steps) {
+    if (steps.size() < 3) {
+      return Optional.empty();
+    }
+    long live = steps.get(steps.size() - 1).atMicros();
+    return Optional.of(
+        "The backup (process %d) took over in %d ms, %d ms after it had last heard from the primary."
+            .formatted(
+                process,
+                (live - steps.get(1).atMicros()) / 1000,
+                (live - steps.get(0).atMicros()) / 1000));
   }
 
   /** Silence proves no loss: at a power-off, replicas end before the arbiter knows why. */
@@ -298,9 +332,9 @@ final class Foreground {
     }
   }
 
-  /** The terminal may be in raw mode, where a new line needs a carriage return. */
+  /** In raw mode, a terminal needs a carriage return for a new line. A pipe gets none. */
   private void print(String line) {
-    err.print("vmft: " + line + "\r\n");
+    err.print("vmft: " + line + (isRaw && Terminal.isTerminal(2) ? "\r\n" : "\n"));
     err.flush();
   }
 }

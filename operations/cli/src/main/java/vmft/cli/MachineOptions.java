@@ -137,7 +137,7 @@ public final class MachineOptions {
   }
 
   /** What --arch asks for. */
-  Optional<Architecture> wanted() {
+  public Optional<Architecture> wanted() {
     return Optional.ofNullable(wanted);
   }
 
@@ -453,7 +453,7 @@ public final class MachineOptions {
   }
 
   /** The name of the guest, or its file, for people. */
-  String guestName() {
+  public String guestName() {
     Path file = guest == null ? null : Path.of(guest()).getFileName();
     return file == null
         ? "machine"

@@ -16,6 +16,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
+import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.debug.TraceDebugger;
 import vmft.event.EventSink;
@@ -314,16 +315,16 @@ public final class ReplayCommand extends Subcommand {
     long instructions = result.count() - result.startCount();
     return String.format(
         Locale.ROOT,
-        "replayed     %,d entries, %,d instructions in %.2f s (%.1f million/s)%n"
-            + "identical    %,d digests, %,d outputs%n"
+        "replayed     %,d entries, %,d instructions in %.2f s (%,.0f per second)%n"
+            + "identical    %s, %s%n"
             + "final state  %s at count %d%n"
             + "%s%n",
         result.entries(),
         instructions,
         result.seconds(),
-        instructions / Math.max(1e-9, result.seconds()) / 1e6,
-        result.digests(),
-        result.outputs(),
+        instructions / Math.max(1e-9, result.seconds()),
+        Spelling.counted(result.digests(), "digest"),
+        Spelling.counted(result.outputs(), "output"),
         result.digest(),
         result.count(),
         ending(result));

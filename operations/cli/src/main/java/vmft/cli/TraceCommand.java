@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -12,10 +13,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import vmft.cli.terminal.Terminal;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.inspect.TraceDump;
+import vmft.inspect.TraceDump.Form;
 import vmft.inspect.TraceStatistics;
+import vmft.inspect.TraceStory;
 import vmft.log.EntryType;
 import vmft.picture.Picture;
 import vmft.picture.PictureData;
@@ -33,7 +37,8 @@ import vmft.trace.TraceReader;
 public final class TraceCommand extends Subcommand {
   @Override
   public Integer call() {
-    throw new ParameterException(spec.commandLine(), "expected a command: dump, stats or report");
+    throw new ParameterException(
+        spec.commandLine(), "expected a command: dump, story, stats or report");
   }
 
   @Command(
@@ -63,10 +68,17 @@ public final class TraceCommand extends Subcommand {
                       + " output, digest, disk-data, disk-data-omitted, disk-done, wall-clock,"
                       + " power-off.")
           Set<EntryType> types,
+      @Option(
+              names = "--time",
+              negatable = true,
+              description =
+                  "Show guest time, what each output was, and how long it was held (default: only on a terminal).")
+          Boolean time,
       @Option(names = "--json", description = "Print one JSON object per line.") boolean json)
       throws InterruptedException {
-    // picocli's own writer flushes every line.
-    PrintWriter out = new PrintWriter(new BufferedWriter(out(), 1 << 16));
+    boolean timed = time == null ? Terminal.isTerminal(1) : time;
+    Form form = json ? Form.JSON : timed ? Form.TIMED : Form.PLAIN;
+    PrintWriter out = bufferedOut();
     try {
       return read(
           file,
@@ -74,12 +86,54 @@ public final class TraceCommand extends Subcommand {
           trace -> {
             TraceDump.Filter filter =
                 new TraceDump.Filter(from, to, types == null ? Set.of() : types);
-            new TraceDump(out, json).print(trace, filter);
+            new TraceDump(out, form).print(trace, filter);
             return ExitStatus.OK.code();
           });
     } finally {
       out.flush();
     }
+  }
+
+  /** picocli's own writer flushes every line. */
+  private PrintWriter bufferedOut() {
+    return new PrintWriter(new BufferedWriter(out(), 1 << 16));
+  }
+
+  @Command(
+      name = "story",
+      description = {
+        "Show each output from produced, through acknowledged, to released.",
+        "",
+        "With the traces of all replicas, it also shows where a backup went live, and what it repeated."
+      },
+      mixinStandardHelpOptions = true)
+  int story(
+      @Parameters(arity = "1..*", paramLabel = "FILE", description = "Traces of one machine.")
+          List<Path> files)
+      throws InterruptedException {
+    PrintWriter out = bufferedOut();
+    try {
+      return story(files, new ArrayList<>(), out);
+    } finally {
+      out.flush();
+    }
+  }
+
+  /** Opens one more trace in each call. */
+  private int story(List<Path> files, List<TraceReader> open, PrintWriter out)
+      throws InterruptedException {
+    return read(
+        files.get(open.size()),
+        err(),
+        trace -> {
+          open.add(trace);
+          requireOneMachine(open.get(0), trace);
+          if (open.size() < files.size()) {
+            return story(files, open, out);
+          }
+          TraceStory.print(open, out);
+          return ExitStatus.OK.code();
+        });
   }
 
   @Command(
@@ -122,8 +176,7 @@ public final class TraceCommand extends Subcommand {
                 : read(files.get(1), err(), other -> save(compare(trace, other, files), first)));
   }
 
-  private static Machine compare(TraceReader trace, TraceReader other, List<Path> files)
-      throws IOException {
+  private static void requireOneMachine(TraceReader trace, TraceReader other) {
     String machine = trace.header().identity().machine().name();
     String otherMachine = other.header().identity().machine().name();
     if (!machine.equals(otherMachine)) {
@@ -131,6 +184,11 @@ public final class TraceCommand extends Subcommand {
           "expected the traces of both replicas of a machine, found %s and %s",
           machine, otherMachine);
     }
+  }
+
+  private static Machine compare(TraceReader trace, TraceReader other, List<Path> files)
+      throws IOException {
+    requireOneMachine(trace, other);
     return TraceReport.of(
         trace, other, files.stream().map(it -> it.getFileName().toString()).toList());
   }

@@ -45,6 +45,7 @@ import vmft.image.GuestImage;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.MachineIdentity;
+import vmft.log.MarkSink;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.protocol.ProtocolSettings;
@@ -106,7 +107,8 @@ class JoinedMachineTest {
       live.acceptBackup(identity(loaded, machine), ANY_PORT, TlsSettings.LOCAL_ONLY, this::claimer);
 
       Tracing.Origin origin = tracing.fromRunningMachine(image.toString());
-      RunningReplica.Parts parts = parts(copy, identity(loaded, copy), TlsSettings.LOCAL_ONLY);
+      RunningReplica.Parts parts =
+          parts(copy, identity(loaded, copy), TlsSettings.LOCAL_ONLY, "flags", tracing.marks());
       try (RunningReplica backup =
           RunningReplica.join(
               parts, live.address(), false, Duration.ofSeconds(20), origin::begin, origin::save)) {
@@ -126,6 +128,17 @@ class JoinedMachineTest {
     String[] replay = {"replay", trace.toString()};
     int status = Main.commandLineFor(replay).setErr(new PrintWriter(err, true)).execute(replay);
     assertThat(status).as(err.toString()).isZero();
+
+    StringWriter out = new StringWriter();
+    String[] story = {"trace", "story", trace.toString()};
+    assertThat(Main.commandLineFor(story).setOut(new PrintWriter(out)).execute(story)).isZero();
+    assertThat(out.toString())
+        .containsSubsequence(
+            "has joined as a backup",
+            "2: protected",
+            "goes live at count",
+            "3: after",
+            "released after");
   }
 
   /** gdb stands still, and the machine does not. */
@@ -366,6 +379,11 @@ class JoinedMachineTest {
 
   private RunningReplica.Parts parts(
       Machine machine, MachineIdentity identity, TlsSettings tls, String servers) {
+    return parts(machine, identity, tls, servers, MarkSink.NONE);
+  }
+
+  private RunningReplica.Parts parts(
+      Machine machine, MachineIdentity identity, TlsSettings tls, String servers, MarkSink marks) {
     return new RunningReplica.Parts(
         machine,
         identity,
@@ -373,7 +391,7 @@ class JoinedMachineTest {
         tls,
         PATIENT,
         new NetworkInput(),
-        World.withoutNetwork(backupConsole),
+        World.withoutNetwork(backupConsole).markedIn(marks),
         servers,
         claimer(servers),
         this::claimer,

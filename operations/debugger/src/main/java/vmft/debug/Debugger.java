@@ -17,6 +17,7 @@ import vmft.log.LogEntry.Edit;
 import vmft.machine.Architecture;
 import vmft.machine.Machine;
 import vmft.machine.MachineCheckpoint;
+import vmft.playback.GuestTimes;
 import vmft.playback.Moment;
 import vmft.playback.Recording;
 import vmft.playback.Starts;
@@ -107,9 +108,10 @@ public final class Debugger implements AutoCloseable {
   }
 
   /** Says where the guest stands. */
-  public String when() {
+  public String when() throws IOException {
     String difference = head.difference().isEmpty() ? "" : "; " + head.difference();
-    return Moment.text(machine.count(), machine.guestTicks()) + difference;
+    long ticks = Math.max(machine.guestTicks(), GuestTimes.ticksAt(history.log(), machine.count()));
+    return Moment.text(machine.count(), ticks) + difference;
   }
 
   /**

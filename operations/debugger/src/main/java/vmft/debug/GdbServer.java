@@ -410,7 +410,7 @@ public final class GdbServer {
     return text.isEmpty() ? OK : hex(text.substring(from));
   }
 
-  private String monitorText(String command) {
+  private String monitorText(String command) throws IOException {
     if (command.equals("when")) {
       return debugger.when() + "\n";
     }

@@ -2,12 +2,15 @@ package vmft.debug;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
+import vmft.log.Mark;
 import vmft.machine.MachineCheckpoint;
 import vmft.playback.Recording;
+import vmft.trace.ClockMarks;
 
 /**
  * The log of a running machine, in memory. The machine writes it on its own thread, and gdb's
@@ -18,6 +21,8 @@ final class GrowingLog implements Recording {
   private static final int ENTRY_OVERHEAD = 48;
 
   private final List<LogEntry> entries = new ArrayList<>();
+  private final List<Mark> times = new ArrayList<>();
+  private final ClockMarks clock = new ClockMarks(times::add);
 
   /** Number of entries before the first one that is left. */
   private long forgotten;
@@ -35,6 +40,7 @@ final class GrowingLog implements Recording {
     if (complete) {
       return;
     }
+    clock.beforeEntry();
     entries.add(entry);
     bytes += footprint(entry);
     complete = entry instanceof LogEntry.PoweredOff;
@@ -44,6 +50,19 @@ final class GrowingLog implements Recording {
       wanted = false;
       notifyAll();
     }
+  }
+
+  /** See {@link vmft.log.MarkSink#clock}. */
+  synchronized void onClock(long count, long ticks) {
+    if (!complete) {
+      clock.onReading(forgotten + entries.size(), count, ticks);
+    }
+  }
+
+  @Override
+  public synchronized Clock clock() {
+    Iterator<Mark> copy = List.copyOf(times).iterator();
+    return () -> copy.hasNext() ? copy.next() : null;
   }
 
   private static long footprint(LogEntry entry) {
@@ -56,7 +75,7 @@ final class GrowingLog implements Recording {
   }
 
   synchronized long bytes() {
-    return bytes;
+    return bytes + (long) ENTRY_OVERHEAD * times.size();
   }
 
   /** Takes no more entries. */
@@ -110,6 +129,7 @@ final class GrowingLog implements Recording {
   /** Drops the entries that follow a checkpoint. Readers have to start again. */
   synchronized void cut(MachineCheckpoint checkpoint) {
     drop(tail(checkpoint));
+    times.removeIf(it -> it.count() >= checkpoint.count());
     horizon = -1;
     stopEnd = 0;
     complete = false;
@@ -119,6 +139,7 @@ final class GrowingLog implements Recording {
     int number = indexOf(count);
     drop(entries.subList(0, number));
     forgotten += number;
+    times.removeIf(it -> it.count() < count);
   }
 
   private void drop(List<LogEntry> part) {

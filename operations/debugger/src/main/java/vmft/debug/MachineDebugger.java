@@ -83,6 +83,14 @@ public final class MachineDebugger implements Tether {
     }
   }
 
+  @Override
+  public void onClock(long count, long ticks) {
+    GdbTether attached = tether;
+    if (attached != null) {
+      attached.log.onClock(count, ticks);
+    }
+  }
+
   /** See {@link GdbServer#monitorIfResting}. */
   Optional<String> monitor(String command) {
     return Optional.ofNullable(server).flatMap(it -> it.monitorIfResting(command));

@@ -1,13 +1,16 @@
 package vmft.inspect;
 
+import static vmft.inspect.MarkedLog.seconds;
+
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import vmft.json.Json;
 import vmft.log.EntryType;
@@ -23,18 +26,23 @@ import vmft.log.LogEntry.OutputProduced;
 import vmft.log.LogEntry.RandomBytes;
 import vmft.log.LogEntry.SeedRead;
 import vmft.log.LogEntry.StateDigested;
-import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
-import vmft.packet.ArpPacket;
-import vmft.packet.EthernetFrame;
-import vmft.packet.Ipv4Packet;
-import vmft.packet.UdpDatagram;
 import vmft.trace.TraceEnding;
 import vmft.trace.TraceHeader;
 import vmft.trace.TraceReader;
 
 /** Prints the entries of a trace: in columns for people, or as one JSON object per line. */
-public record TraceDump(PrintWriter out, boolean json) {
+public record TraceDump(PrintWriter out, Form form) {
+  /** What a dump looks like. */
+  public enum Form {
+    /** The columns of release 1.1, which scripts read. Changes of role are comments. */
+    PLAIN,
+    /** Also guest time, what each output was, and how long it was held. */
+    TIMED,
+    JSON
+  }
+
+  private static final String TIME_COLUMN = "%10s ";
   private static final String COLUMNS = "%10s %16s  %-9s  %s";
 
   /** Longer random data is cut in the columns. */
@@ -54,24 +62,33 @@ public record TraceDump(PrintWriter out, boolean json) {
    */
   public void print(TraceReader trace, Filter filter) throws IOException {
     Map<String, Object> header = describe(trace.header());
-    if (json) {
+    if (form == Form.JSON) {
       printJson("header", header);
     } else {
       header.forEach((name, value) -> out.printf("# %-13s  %s%n", name, value));
-      out.printf(COLUMNS + "%n", "position", "count", "type", "data");
+      printLine("time", "position", "count", "type", "data");
     }
-    TraceReader.Cursor cursor = trace.fromCount(filter.from());
-    while (cursor.hasNext() && !out.checkError()) {
-      LogEntry entry = cursor.next();
-      if (entry.count() > filter.to()) {
+    List<Map<String, Object>> changes = new ArrayList<>();
+    MarkedLog log = new MarkedLog(trace, filter.from());
+    for (var item = log.next(); item != null && !out.checkError(); item = log.next()) {
+      if (item.count() > filter.to()) {
         break;
       }
-      if (filter.types().isEmpty() || filter.types().contains(EntryType.of(entry))) {
-        out.println(json ? Json.line(fields(cursor.position(), entry)) : line(cursor, entry));
+      if (item instanceof MarkedLog.Change change) {
+        changes.add(describe(change));
+        if (form != Form.JSON && filter.types().isEmpty()) {
+          out.printf("# %s: %s%n", seconds(change.ticks()), change.text());
+        }
+      } else if (item instanceof MarkedLog.Entry it
+          && (filter.types().isEmpty() || filter.types().contains(EntryType.of(it.entry())))) {
+        print(it);
       }
     }
-    if (json) {
-      printJson("ending", describe(trace.ending()));
+    if (form == Form.JSON) {
+      // No lines of their own, because scripts take every line in between for an entry.
+      Map<String, Object> ending = describe(trace.ending());
+      ending.put("changes", changes);
+      printJson("ending", ending);
     } else {
       out.println("# the trace is " + trace.ending());
     }
@@ -82,6 +99,61 @@ public record TraceDump(PrintWriter out, boolean json) {
     object.put("type", type);
     object.putAll(fields);
     out.println(Json.line(object));
+  }
+
+  private void print(MarkedLog.Entry it) {
+    if (form == Form.JSON) {
+      out.println(Json.line(fields(it)));
+      return;
+    }
+    LogEntry entry = it.entry();
+    String data = form == Form.TIMED ? timedText(it) : text(entry);
+    printLine(seconds(it.ticks()), it.position(), entry.count(), EntryType.of(entry).label(), data);
+  }
+
+  private void printLine(String time, Object... columns) {
+    String line =
+        (form == Form.TIMED ? TIME_COLUMN.formatted(time) : "") + COLUMNS.formatted(columns);
+    out.println(line.stripTrailing());
+  }
+
+  private static String timedText(MarkedLog.Entry it) {
+    if (it.way() != null) {
+      return it.way().content() + (it.way().text().isEmpty() ? "" : "; " + it.way().text());
+    }
+    return it.entry() instanceof FrameReceived received
+        ? Contents.of(received.frame())
+        : text(it.entry());
+  }
+
+  private static Map<String, Object> fields(MarkedLog.Entry it) {
+    Map<String, Object> fields = fields(it.position(), it.entry());
+    putIfKnown(fields, "guestTicks", it.ticks());
+    if (it.entry() instanceof FrameReceived received) {
+      fields.put("content", Contents.of(received.frame()));
+    } else if (it.way() != null) {
+      fields.put("content", it.way().content());
+      putIfKnown(fields, "producedTicks", it.way().produced());
+      putIfKnown(fields, "acknowledgedTicks", it.way().acknowledged());
+      putIfKnown(fields, "releasedTicks", it.way().released());
+      fields.put("repeated", it.way().repeated());
+    }
+    return fields;
+  }
+
+  private static void putIfKnown(Map<String, Object> fields, String name, long ticks) {
+    if (ticks != MarkedLog.UNKNOWN) {
+      fields.put(name, ticks);
+    }
+  }
+
+  private static Map<String, Object> describe(MarkedLog.Change change) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("kind", word(change.kind()));
+    fields.put("count", change.count());
+    putIfKnown(fields, "guestTicks", change.ticks());
+    fields.put("text", change.text());
+    return fields;
   }
 
   private static Map<String, Object> describe(TraceHeader header) {
@@ -107,12 +179,6 @@ public record TraceDump(PrintWriter out, boolean json) {
     return fields;
   }
 
-  private static String line(TraceReader.Cursor cursor, LogEntry entry) {
-    return String.format(
-            COLUMNS, cursor.position(), entry.count(), EntryType.of(entry).label(), text(entry))
-        .stripTrailing();
-  }
-
   private static String text(LogEntry entry) {
     return switch (EntryType.of(entry)) {
       case TIMER, POWER_OFF -> "";
@@ -134,7 +200,7 @@ public record TraceDump(PrintWriter out, boolean json) {
             + " bytes"
             + (received.segmentBytes() > 0 ? joined : "")
             + ": "
-            + describeFrame(frame);
+            + Contents.summary(frame);
       }
       case RANDOM -> {
         byte[] bytes = ((RandomBytes) entry).bytes();
@@ -181,9 +247,9 @@ public record TraceDump(PrintWriter out, boolean json) {
     };
   }
 
-  private static Map<String, Object> fields(LogPosition position, LogEntry entry) {
+  private static Map<String, Object> fields(long position, LogEntry entry) {
     Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("position", position.value());
+    fields.put("position", position);
     fields.put("count", entry.count());
     fields.put("type", EntryType.of(entry).label());
     switch (EntryType.of(entry)) {
@@ -194,7 +260,7 @@ public record TraceDump(PrintWriter out, boolean json) {
       case CONSOLE -> fields.put("value", ((ConsoleInput) entry).value());
       case FRAME -> {
         byte[] frame = ((FrameReceived) entry).frame();
-        fields.put("summary", describeFrame(frame));
+        fields.put("summary", Contents.summary(frame));
         if (((FrameReceived) entry).segmentBytes() > 0) {
           fields.put("segmentBytes", ((FrameReceived) entry).segmentBytes());
         }
@@ -239,48 +305,7 @@ public record TraceDump(PrintWriter out, boolean json) {
     return fields;
   }
 
-  private static String word(Enum<?> constant) {
+  static String word(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
-  }
-
-  /** Summarizes a frame in one line, like tcpdump. */
-  private static String describeFrame(byte[] bytes) {
-    Optional<EthernetFrame> parsed = EthernetFrame.parse(bytes);
-    if (parsed.isEmpty()) {
-      return "not an Ethernet frame";
-    }
-    EthernetFrame frame = parsed.get();
-    Optional<String> payload =
-        switch (frame.etherType()) {
-          case EthernetFrame.ARP -> ArpPacket.parse(frame.payload()).map(TraceDump::describe);
-          case EthernetFrame.IPV4 -> Ipv4Packet.parse(frame.payload()).map(TraceDump::describe);
-          default -> Optional.empty();
-        };
-    return payload.orElseGet(
-        () ->
-            String.format(
-                "type 0x%04x %s > %s", frame.etherType(), frame.source(), frame.destination()));
-  }
-
-  private static String describe(ArpPacket arp) {
-    return arp.operation() == ArpPacket.Operation.REQUEST
-        ? "ARP who has " + arp.target() + "? tell " + arp.sender()
-        : "ARP " + arp.sender() + " is at " + arp.senderMac();
-  }
-
-  private static String describe(Ipv4Packet packet) {
-    Optional<UdpDatagram> udp = UdpDatagram.parse(packet);
-    if (udp.isPresent()) {
-      return String.format(
-          "UDP %s:%d > %s:%d, %d bytes",
-          packet.source(),
-          udp.get().sourcePort(),
-          packet.destination(),
-          udp.get().destinationPort(),
-          udp.get().payload().length);
-    }
-    String protocol =
-        packet.protocol() == Ipv4Packet.ICMP ? "ICMP" : "IPv4 protocol " + packet.protocol();
-    return protocol + " " + packet.source() + " > " + packet.destination();
   }
 }

@@ -7,10 +7,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import vmft.core.Spelling;
 import vmft.json.Json;
 import vmft.log.EntryEncoder;
 import vmft.log.EntryType;
 import vmft.log.LogEntry;
+import vmft.log.Mark;
+import vmft.playback.Recording;
 import vmft.trace.TraceBlock;
 import vmft.trace.TraceEnding;
 import vmft.trace.TraceReader;
@@ -20,7 +23,7 @@ import vmft.trace.TraceReader;
  *
  * @param instructions instruction count of the last entry
  * @param wallMillis from the start of the recording until the last block was written
- * @param guestTicks latest time the guest has read, in ticks of 100 ns since power-on
+ * @param guestTicks latest guest time, in ticks of 100 ns since power-on
  * @param perType for each type in the trace
  */
 public record TraceStatistics(
@@ -59,6 +62,10 @@ public record TraceStatistics(
       }
       lastWritten = Math.max(lastWritten, block.writtenAtMillis());
     }
+    Recording.Clock clock = Recording.of(trace).clock();
+    for (Mark mark = clock.next(); mark != null; mark = clock.next()) {
+      guestTicks = Math.max(guestTicks, mark.ticks());
+    }
     return new TraceStatistics(
         fileBytes,
         trace.blocks().size(),
@@ -83,9 +90,11 @@ public record TraceStatistics(
   /** The statistics as a table for people. */
   public String table(TraceEnding ending) {
     List<String> lines = new ArrayList<>();
-    lines.add(text("file           %s, %,d bytes, %d blocks", ending, fileBytes, blocks));
     lines.add(
-        text("instructions   %,d (%,.1f million/s)", instructions, perSecond(instructions) / 1e6));
+        text(
+            "file           %s, %,d bytes, %s",
+            ending, fileBytes, Spelling.counted(blocks, "block")));
+    lines.add(text("instructions   %,d (%,.0f per second)", instructions, perSecond(instructions)));
     lines.add(
         text("duration       %.3f s (guest clock: %.3f s)", wallMillis / 1e3, guestTicks / 1e7));
     lines.add(text("compression    %.2f : 1", compression()));

@@ -101,7 +101,8 @@ public record ReplicaSetup(
         ReplicaControl control =
             new ReplicaControl(prepared, connectionOptions, watch, supervised, mail)) {
       control.describe(() -> network.reach(disk), opened.address());
-      World world = disk.addTo(network.world(opened, mail)).answering(control);
+      World world =
+          disk.addTo(network.world(opened, mail)).answering(control).markedIn(tracing.marks());
       Surroundings with = new Surroundings(prepared, world, input, opened, tracing, control, watch);
       try (RunningReplica replica = starter.start(with);
           ControlSocket socket = control.serve(replica)) {

@@ -7,12 +7,18 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
+import vmft.core.FileDigest;
 import vmft.core.Version;
 import vmft.core.VmftException;
+import vmft.device.disk.ImageDisk;
 import vmft.event.EventSink;
 import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
+import vmft.log.Mark;
+import vmft.log.MarkSink;
+import vmft.machine.MachineConfig;
+import vmft.playback.KeptGuest;
 import vmft.replay.MachineSnapshot;
 import vmft.replica.runtime.CheckpointSaver;
 import vmft.replica.runtime.RunningReplica;
@@ -39,6 +45,11 @@ public final class Tracing implements AutoCloseable {
 
   /** Writes the state with which the trace starts; null if it starts at power-on. */
   private volatile Thread originWriter;
+
+  /** Writes the {@link KeptGuest}; null if there is nothing to write. */
+  private volatile Thread guestKeeper;
+
+  private boolean isGuestKept;
 
   /**
    * @param path null for no trace
@@ -68,8 +79,56 @@ public final class Tracing implements AutoCloseable {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
     Runtime.getRuntime().addShutdownHook(onExit);
+    keepGuest(identity, GuestFiles.parse(guestFiles));
     checkpoints = new CheckpointSaver(path, header, events::note);
     return checkpoints.andThen(entry -> writer.append(entry));
+  }
+
+  /** On another thread, because a backup starts its trace while the primary waits for it. */
+  private void keepGuest(MachineIdentity identity, GuestFiles all) {
+    if (isGuestKept || !MachineConfig.isOfThisBoard(identity.configuration())) {
+      return; // only the primary's release knows the configuration of another board
+    }
+    // The log has all data of any other disk.
+    boolean needsDisk =
+        MachineConfig.parse(identity.configuration()).disk().orElse(null) instanceof ImageDisk;
+    GuestFiles files = needsDisk ? all : all.withDisk(null);
+    if (!Files.isRegularFile(path) || !files.exist()) {
+      return;
+    }
+    guestKeeper =
+        new Thread(
+            () -> {
+              try {
+                KeptGuest.keep(path, files);
+              } catch (IOException e) {
+                events.note(
+                    "trace %s replays only while its guest stays as it is: cannot keep that in %s: %s"
+                        .formatted(path, KeptGuest.folderOf(path), TraceException.reason(e)));
+              }
+            },
+            "trace-guest");
+    guestKeeper.start();
+  }
+
+  /**
+   * Keeps the guest now, and only once for all {@linkplain #numbered traces of a command}.
+   *
+   * @param guestFiles named for their digests; they never change
+   * @return the kept files, for {@link #begin}
+   */
+  public String shareGuest(String guestFiles) throws IOException {
+    Path first = Path.of(path.toString().replaceFirst("\\.\\d+$", ""));
+    Path kept = DurableFile.createFolders(KeptGuest.folderOf(first), DurableFile.PRIVATE_FOLDER);
+    GuestFiles files = GuestFiles.parse(guestFiles);
+    for (Path file : files.parts()) {
+      Path name = kept.resolve(file.getFileName());
+      if (!Files.exists(name) || !FileDigest.of(name).equals(FileDigest.of(file))) {
+        DurableFile.share(file, name);
+      }
+    }
+    isGuestKept = true;
+    return files.map(file -> kept.resolve(file.getFileName())).text();
   }
 
   /** Takes the last entries out of a trace that gets no checkpoints. On the replica's thread. */
@@ -97,6 +156,32 @@ public final class Tracing implements AutoCloseable {
     }
   }
 
+  /** Drops marks that precede the start of the file. */
+  public MarkSink marks() {
+    return path == null ? MarkSink.NONE : new Marks();
+  }
+
+  private final class Marks implements MarkSink {
+    @Override
+    public void clock(long count, long ticks) {
+      if (writer != null) {
+        writer.clock(count, ticks);
+      }
+    }
+
+    @Override
+    public void mark(Mark.Kind kind, long entriesAfter, long count, byte[] data) {
+      if (writer != null) {
+        writer.mark(kind, entriesAfter, count, data);
+      }
+    }
+
+    @Override
+    public long timeAfter(long turnBegan) {
+      return System.nanoTime();
+    }
+  }
+
   /** Null without a trace. */
   public Path path() {
     return path;
@@ -117,7 +202,7 @@ public final class Tracing implements AutoCloseable {
     var unused = DurableFile.replace(origin, out -> Files.copy(snapshot, out), DurableFile.PRIVATE);
     String id = ImageIdentity.of(SnapshotFile.open(origin).description().identity()).snapshot();
     String files = GuestFiles.parse(guestFiles).withSnapshot(origin).text();
-    return begin(ImageIdentity.startingFrom(id, identity), Role.UNPROTECTED, files);
+    return begin(ImageIdentity.startingFrom(id, identity), Role.PRIMARY, files);
   }
 
   /** A backup joins a running machine: the trace starts with the state that it gets. */
@@ -137,9 +222,13 @@ public final class Tracing implements AutoCloseable {
     }
 
     public Consumer<LogEntry> begin(MachineIdentity identity) {
+      return begin(identity, Role.BACKUP);
+    }
+
+    public Consumer<LogEntry> begin(MachineIdentity identity, Role role) {
       machine = identity;
       String files = GuestFiles.parse(guestFiles).withSnapshot(file.toAbsolutePath()).text();
-      return Tracing.this.begin(ImageIdentity.startingFrom(id, identity), Role.BACKUP, files);
+      return Tracing.this.begin(ImageIdentity.startingFrom(id, identity), role, files);
     }
 
     /** Writes the file on another thread. {@link #begin} comes first. */
@@ -168,8 +257,10 @@ public final class Tracing implements AutoCloseable {
   private void finish() {
     writer.close();
     try {
-      if (originWriter != null) {
-        originWriter.join();
+      for (Thread other : new Thread[] {originWriter, guestKeeper}) {
+        if (other != null) {
+          other.join();
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -14,6 +14,7 @@ import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.device.disk.DiskRequest;
 import vmft.log.LogEntry.OutputKind;
+import vmft.log.MarkSink;
 import vmft.packet.Contact;
 import vmft.protocol.Action;
 import vmft.protocol.Action.AskArbiter;
@@ -105,6 +106,11 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   @Override
   public boolean hostKeepsUp() {
     return world.keepsUp().getAsBoolean();
+  }
+
+  @Override
+  public MarkSink marks() {
+    return world.marks();
   }
 
   @Override

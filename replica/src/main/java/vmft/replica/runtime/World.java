@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import vmft.channel.netty.Responder;
 import vmft.console.GuestConsole;
+import vmft.log.MarkSink;
 import vmft.packet.FrameSink;
 import vmft.replica.Durability;
 import vmft.replica.Tether;
@@ -18,6 +19,7 @@ import vmft.replica.Tether;
  * @param tether ties a machine without a backup to a debugger
  * @param answers to questions of other hosts
  * @param durability with the store, if the machine has one
+ * @param marks for the replica's trace
  */
 public record World(
     FrameSink uplink,
@@ -26,7 +28,8 @@ public record World(
     BooleanSupplier keepsUp,
     Tether tether,
     Responder answers,
-    Durability durability) {
+    Durability durability,
+    MarkSink marks) {
   public World(FrameSink uplink, GuestConsole console) {
     this(
         uplink,
@@ -35,7 +38,8 @@ public record World(
         () -> true,
         Tether.NONE,
         Responder.NONE,
-        Durability.NONE);
+        Durability.NONE,
+        MarkSink.NONE);
   }
 
   public static World withoutNetwork(GuestConsole console) {
@@ -43,23 +47,28 @@ public record World(
   }
 
   public World withDisk(DiskLink link) {
-    return new World(uplink, console, Optional.of(link), keepsUp, tether, answers, durability);
+    return new World(
+        uplink, console, Optional.of(link), keepsUp, tether, answers, durability, marks);
   }
 
   /** A guest without a backup stands still while files and pipes do not keep up. */
   public World waitingFor(BooleanSupplier filesAndPipes) {
-    return new World(uplink, console, disk, filesAndPipes, tether, answers, durability);
+    return new World(uplink, console, disk, filesAndPipes, tether, answers, durability, marks);
   }
 
   public World tiedTo(Tether debugger) {
-    return new World(uplink, console, disk, keepsUp, debugger, answers, durability);
+    return new World(uplink, console, disk, keepsUp, debugger, answers, durability, marks);
   }
 
   public World answering(Responder questions) {
-    return new World(uplink, console, disk, keepsUp, tether, questions, durability);
+    return new World(uplink, console, disk, keepsUp, tether, questions, durability, marks);
+  }
+
+  public World markedIn(MarkSink trace) {
+    return new World(uplink, console, disk, keepsUp, tether, answers, durability, trace);
   }
 
   public World storedBy(Durability store) {
-    return new World(uplink, console, disk, keepsUp, tether, answers, store);
+    return new World(uplink, console, disk, keepsUp, tether, answers, store, marks);
   }
 }

@@ -11,7 +11,6 @@ import java.util.function.Consumer;
 import vmft.channel.HostAndPort;
 import vmft.control.ThisHost;
 import vmft.core.Daemon;
-import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Program;
@@ -32,7 +31,6 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Obstacle;
 import vmft.host.records.Reach;
-import vmft.image.GuestFiles;
 import vmft.log.LogEntry;
 import vmft.net.netty.GatewayClient;
 import vmft.packet.CableFault;
@@ -50,6 +48,7 @@ import vmft.run.ReplicaEnd;
 import vmft.run.ReplicaSetup.Surroundings;
 import vmft.run.Tracing;
 import vmft.store.ConsoleTail;
+import vmft.store.ImageIdentity;
 import vmft.store.Recovery;
 import vmft.store.SnapshotFile;
 import vmft.store.StoreException;
@@ -314,7 +313,9 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
       return RunningReplica.elected(
           waitsForBackup() ? parts.waitingForBackup() : parts,
           /* from= */ null,
-          with.tracing().begin(parts.own(), TraceHeader.Role.UNPROTECTED, files));
+          with.tracing()
+              .begin(
+                  ImageIdentity.startingFrom(null, parts.own()), TraceHeader.Role.PRIMARY, files));
     }
     Path saved = folder.saved(blueprint, lifecycle.seen().machine().holder().replica());
     Consumer<LogEntry> trace = with.tracing().beginAt(saved, parts.own(), files);
@@ -328,18 +329,10 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
 
   /** The folders of local hosts may end with their command, so a trace gets the guest beside it. */
   private String guestOfTrace(Surroundings with) throws IOException {
-    Path trace = with.tracing().path();
-    if (trace == null || hosts.localFolder().isEmpty()) {
-      return with.prepared().guestFiles();
-    }
-    Path kept =
-        DurableFile.createFolders(
-            Path.of(trace.toAbsolutePath() + ".guest"), DurableFile.PRIVATE_FOLDER);
-    GuestFiles files = GuestFiles.parse(with.prepared().guestFiles());
-    for (Path file : files.parts()) {
-      DurableFile.share(file, kept.resolve(file.getFileName()));
-    }
-    return files.map(file -> kept.resolve(file.getFileName())).text();
+    String files = with.prepared().guestFiles();
+    return with.tracing().path() == null || hosts.localFolder().isEmpty()
+        ? files
+        : with.tracing().shareGuest(files);
   }
 
   private static Consumer<LogEntry> traceFromHere(
@@ -348,7 +341,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     if (origin == null || parts.machine().poweredOff()) {
       return entry -> {};
     }
-    Consumer<LogEntry> trace = origin.begin(parts.own());
+    Consumer<LogEntry> trace = origin.begin(parts.own(), TraceHeader.Role.PRIMARY);
     origin.save(with.prepared().at(), parts.machine().snapshot());
     return trace;
   }
