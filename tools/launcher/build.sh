@@ -5,9 +5,11 @@
 # built only for commands that use it (make, a few seconds). Each part has a stamp, which lists the sources of its last good
 # build with their times and sizes. Every command checks the stamps, so that costs only two processes.
 # 'vmft test' builds a fourth part, the tests. The part campaigns adds their class paths.
+# Other commands need only some_guests: those that compile.
 
 BUILD_LOG=$VMFT_HOME/target/build.log
 STAMPS=$VMFT_HOME/target/stamps
+GUESTS_LOG=$VMFT_HOME/guest-images/build/errors.log
 # What error lines of compilers, Maven and make look like.
 BUILD_ERRORS='^\[ERROR\] +[^- ]|error:|\*\*\*'
 
@@ -20,7 +22,7 @@ modules() {
 sources_of() (
   local shim=./hypervisor/src/main/native line='%p %T@ %s\n'
   cd "$VMFT_HOME" && case $1 in
-    guests) find ./guest-images -path ./guest-images/build -prune -o -type f -printf "$line" ;;
+    guests | some_guests) find ./guest-images -path ./guest-images/build -prune -o -type f -printf "$line" ;;
     shim) find "$shim" -type f -printf "$line" ;;
     java)
       echo "$VMFT_HOME"
@@ -35,6 +37,7 @@ sources_of() (
 output_of() {
   case $1 in
     guests) OUTPUT=$VMFT_HOME/guest-images/build/SHA256SUMS ;;
+    some_guests) OUTPUT=$GUESTS_LOG ;;
     shim) OUTPUT=$VMFT_HOME/hypervisor/target/native/libvmft.so ;;
     java | tests) OUTPUT=${CLASS_ARCHIVE-} ;;
     campaigns) OUTPUT=$JARS/test-class-path ;;
@@ -43,6 +46,7 @@ output_of() {
 
 is_fresh() {
   local last=''
+  if [[ $1 == some_guests ]] && is_fresh guests; then return 0; fi
   output_of "$1"
   [[ -e $STAMPS/$1 && -e $OUTPUT ]] || return 1
   read -r -d '' last <"$STAMPS/$1" || true
@@ -51,7 +55,7 @@ is_fresh() {
 
 # stale_parts COMMAND ARGUMENT...: the parts that the command uses and that have changed since their last build.
 stale_parts() {
-  is_fresh guests || echo guests
+  is_fresh some_guests || echo some_guests
   is_fresh java || echo java
   if needs_unicorn "$@"; then
     is_fresh shim || echo shim
@@ -90,7 +94,7 @@ build() {
   local duration=''
   begin_stamp "$1"
   case $1 in
-    guests) say "building guests" ;;
+    guests | some_guests) say "building guests" ;;
     shim) say "building the connection to the Unicorn engine" ;;
     java | tests | campaigns)
       [[ -e $STAMPS/java ]] || duration=" (the first build downloads libraries and takes one to three minutes)"
@@ -102,7 +106,29 @@ build() {
 }
 
 build_guests() {
-  PROGRESS='^  [A-Z]' run_logged "$BUILD_LOG" make --no-print-directory -j 2 -C "$VMFT_HOME/guest-images"
+  rm -f "$GUESTS_LOG" "$VMFT_HOME"/guest-images/build/*.error
+  PROGRESS='^  [A-Z]' run_logged "$BUILD_LOG" make --no-print-directory -k -j 2 -C "$VMFT_HOME/guest-images"
+}
+
+# A guest that does not compile loses its old image, and gets NAME.error instead. Only a command that needs it fails, with that text.
+build_some_guests() {
+  local built=$VMFT_HOME/guest-images/build broken name error status=0
+  begin_stamp guests
+  build_guests || status=$?
+  if ((status == 0)); then
+    finish_stamp guests
+    return
+  fi
+  broken=$(make --no-print-directory -n -k -C "$VMFT_HOME/guest-images" 2>/dev/null | sed -n 's|^echo "  LD  *build/\([^/]*\)\.elf"$|\1|p')
+  [[ -n $broken && $status == 2 ]] && grep -qE 'error:|undefined reference' "$BUILD_LOG" || return "$status"
+  rm -f "$STAMPS/guests"
+  cp "$BUILD_LOG" "$GUESTS_LOG"
+  for name in $broken; do
+    error=$(grep -m 1 -E "^${name%-amd64}/.*error:" "$GUESTS_LOG" || grep -m 1 -E 'error:|undefined reference' "$GUESTS_LOG")
+    rm -f "$built/$name.elf"
+    echo "$error; full log: $GUESTS_LOG" >"$built/$name.error"
+  done
+  say "these guests do not compile: ${broken//$'\n'/, }; see $GUESTS_LOG"
 }
 
 build_shim() {

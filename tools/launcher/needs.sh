@@ -110,7 +110,7 @@ needs_of() {
   local part
   for part in "$@"; do
     case $part in
-      guests) echo make riscv ;;
+      guests | some_guests) echo make riscv ;;
       java) echo jdk maven cc libc ;;
       shim) echo unicorn ;;
     esac
@@ -265,7 +265,7 @@ doctor() {
   fi
   command -v qemu-system-riscv64 >/dev/null ||
     printf 'optional %-8s %s\n' qemu "vmft bench compares with it: sudo apt-get install qemu-system-misc"
-  if ! find_jdk || ! is_fresh guests || ! is_fresh java; then
+  if ! find_jdk || ! is_fresh some_guests || ! is_fresh java; then
     printf 'stale    build    the next command rebuilds what changed\n'
   elif ((status == 0)); then
     run_java doctor "$@"

@@ -68,6 +68,7 @@ public final class Guests {
     if (path.getNameCount() > 1) {
       throw VmftException.badInput("guest %s does not exist", guest);
     }
+    requireCompiled(guest);
     List<String> names = guestNames();
     boolean isAmd64 = wanted == Architecture.AMD64;
     throw VmftException.badInput(
@@ -77,6 +78,21 @@ public final class Guests {
         Spelling.didYouMean(guest, names),
         String.join(", ", names.stream().filter(it -> !isAmd64 || it.endsWith("-amd64")).toList()),
         isAmd64 ? "--arch amd64 " : "");
+  }
+
+  /** The launcher replaces the image of a guest that does not compile with the first error. */
+  private static void requireCompiled(String guest) {
+    String name = guest.replaceFirst("\\.elf$", "");
+    for (Path guests : GUESTS) {
+      try {
+        throw new VmftException(
+            Failure.FAILED,
+            "guest '%s' does not compile: %s"
+                .formatted(name, Files.readString(guests.resolve(name + ".error")).strip()));
+      } catch (IOException e) {
+        // no error here
+      }
+    }
   }
 
   /** The guests that come with vmft or were built by 'vmft image'. */

@@ -231,6 +231,31 @@ class LauncherTest {
   }
 
   @Test
+  void guestThatDoesNotCompileStopsNoOtherCommand() throws Exception {
+    Path built = Files.createDirectories(machine.clone.resolve("guest-images/build"));
+    Files.createFile(built.resolve("mine.elf"));
+    String make =
+        """
+        case " $* " in
+          *" -n "*) echo 'echo "  LD      build/mine.elf"' ;;
+          *) echo 'mine/mine.c:7:3: error: expected ;' && exit 2 ;;
+        esac
+        """;
+    Result first = machine.withAllTools("17.0.1").tool("make", make).vmft("ps");
+    assertThat(first.exit()).as(first.err()).isZero();
+    assertThat(first.err()).contains("do not compile: mine;");
+    assertThat(built.resolve("mine.elf")).doesNotExist();
+    assertThat(built.resolve("mine.error")).content().startsWith("mine/mine.c:7:3: error");
+    assertThat(machine.vmft("ps").err()).isEmpty();
+    assertThat(machine.vmft("test").err()).contains("the build failed");
+
+    machine.tool("make", FakeMachine.MAKE_THAT_BUILDS);
+    Files.createFile(machine.clone.resolve("guest-images/repaired.c"));
+    assertThat(machine.vmft("ps").exit()).isZero();
+    assertThat(built.resolve("mine.error")).doesNotExist();
+  }
+
+  @Test
   void explainsUnwritableHome() throws Exception {
     machine.withAllTools("17.0.1").withoutUnicorn().tool("apt-get", "");
     Result result = machine.vmftWith(Map.of("HOME", "/proc/nowhere"), "count-check");
