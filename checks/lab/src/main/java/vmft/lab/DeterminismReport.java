@@ -64,6 +64,8 @@ public record DeterminismReport(long seed, TraceStatistics recorded, List<Replay
     }
     if (different().isEmpty()) {
       lines.add(
+          "A replay with random stops pauses at random instructions, which must change nothing.");
+      lines.add(
           text(
               "Identical: %d replays matched the recording at %,d points.",
               runs.size(), digests()));

@@ -9,6 +9,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import picocli.CommandLine.Mixin;
@@ -85,9 +86,16 @@ abstract class RecordingCommand extends Subcommand {
     }
   }
 
+  /** Prints the line periodically, if it has changed. */
   private static Future<?> report(ScheduledExecutorService timer, Supplier<String> line) {
+    AtomicReference<String> last = new AtomicReference<>();
     return timer.scheduleWithFixedDelay(
-        () -> EventSink.human(System.err).note(line.get()),
+        () -> {
+          String next = line.get();
+          if (!next.equals(last.getAndSet(next))) {
+            EventSink.human(System.err).note(next);
+          }
+        },
         PROGRESS_SECONDS,
         PROGRESS_SECONDS,
         TimeUnit.SECONDS);
@@ -100,8 +108,10 @@ abstract class RecordingCommand extends Subcommand {
       MachineOptions options, Path trace, long seed, DigestSchedule digests, Duration timeout)
       throws InterruptedException {
     EventSink events = EventSink.human(System.err);
-    String note = "recording to %s with seed %d until the guest switches off, for at most %d s";
-    events.note(note.formatted(trace, seed, timeout.toSeconds()) + "; see --seconds");
+    String note =
+        "recording the guest %s to %s with seed %d until the guest switches off, for at most %d s";
+    events.note(
+        note.formatted(options.guestName(), trace, seed, timeout.toSeconds()) + "; see --seconds");
     try (Machine machine = options.machine();
         Tracing tracing = new Tracing(trace, events)) {
       if (machine.hasRemoteDisk()) {

@@ -70,7 +70,7 @@ public final class DemoDiskCommand extends Demo {
           Program.named("./vmft bank ") + bank.disk().image() + " --history " + bank.history(),
           Program.named("./vmft trace dump ")
               + folder.resolve("kill-primary/backup.trace")
-              + " | less",
+              + " --time | less",
           "less " + folder.resolve("disk.events") + "    # what the disk server saw");
       return new Results(proved, List.of(killed, frozen));
     }

@@ -61,7 +61,7 @@ final class ByHand {
     out.println();
     out.println("The backup takes over, and the clients notice only a pause. Try also:");
     out.println("    " + KILL.formatted("STOP") + "    # freeze it; -CONT thaws it, and it halts");
-    out.println(Program.named("    ./vmft trace dump ") + DIR + "/backup.trace | less");
+    out.println(Program.named("    ./vmft trace dump ") + DIR + "/backup.trace --time | less");
     out.println(Program.named("    ./vmft check ") + DIR + "/history.jsonl");
     out.println("Ctrl-C in a terminal ends its process.");
   }

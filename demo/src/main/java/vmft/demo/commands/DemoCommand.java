@@ -136,7 +136,12 @@ public final class DemoCommand extends FailoverDemo {
   protected String[] nextSteps(Pair pair) {
     return new String[] {
       Program.named("./vmft trace stats ") + pair.trace("primary"),
-      Program.named("./vmft trace dump ") + pair.trace("backup") + " | less",
+      Program.named("./vmft trace story ")
+          + pair.trace("primary")
+          + " "
+          + pair.trace("backup")
+          + " | less",
+      Program.named("./vmft trace dump ") + pair.trace("backup") + " --time | less",
       Program.named("./vmft check ") + folder.resolve("history.jsonl"),
       "ls " + folder + "    # logs, consoles, and frames/port-N.pcap for Wireshark"
     };

@@ -153,7 +153,11 @@ public abstract class FailoverDemo extends Demo {
     Scenario.Result result = runOnce(folder, seed, screen);
     result.print(screen);
     double pause = result.longestPauseMillis() / 1e3;
-    screen.verdict(result.verdict(), text("%s, and clients waited at most %.1f s.", proof, pause));
+    screen.verdict(
+        result.verdict(),
+        text(
+            "%s, and clients waited at most %.1f s at the %s.",
+            proof, pause, result.survivor().equals("backup") ? "takeover" : "failure"));
     screen.nextSteps(nextSteps(pair));
     return result;
   }

@@ -47,7 +47,7 @@ final class RunPicture {
   Machine machine(Proof proof, double longestPauseMillis) throws IOException {
     String claim =
         text(
-            "%s; nothing was lost, and clients waited at most %.2f s.",
+            "%s; nothing was lost, and clients waited at most %.2f s at the failure.",
             incident.fault().outcome(), longestPauseMillis / 1e3);
     return machine(claim, List.of(), takeover(), proof);
   }

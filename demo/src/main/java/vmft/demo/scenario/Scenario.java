@@ -61,7 +61,7 @@ public final class Scenario {
       timeline.forEach(step -> screen.line(step.toString()));
       screen.heading(
           text(
-              "Longest pause for clients: %.0f ms (%.0f ms before the failure)",
+              "Longest pause for clients: %.0f ms from the failure on. Before it, the longest was %.0f ms.",
               longestPauseMillis, longestPauseBeforeMillis));
       screen.heading("Proof");
       checks.forEach(screen::check);

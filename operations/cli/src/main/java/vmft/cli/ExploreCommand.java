@@ -215,7 +215,7 @@ final class ExploreCommand extends Subcommand {
   private void explain(Found shortest, Path file) {
     println(
         shortest.disturbances() == 0
-            ? "It also fails without any change to its timing."
+            ? "It fails without any change to its timing. Here the clock counts instructions, so a live run may still pass."
             : "The last interrupt, turn or frame that it takes comes at count "
                 + shortest.disturbedAt()
                 + ".");

@@ -1,6 +1,7 @@
 package vmft.cli;
 
 import java.io.PrintStream;
+import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -73,7 +74,7 @@ public record Seeds(long first, long last) {
     @Override
     public synchronized String toString() {
       double seconds = (System.nanoTime() - start) / 1e9;
-      return "%,d of %,d seeds, %,.0f seeds/s".formatted(done, total, done / seconds);
+      return String.format(Locale.ROOT, "%,d of %,d seeds, tried in %.1f s", done, total, seconds);
     }
   }
 }

@@ -201,6 +201,7 @@
     function create(data) {
       const axis = { stroke: () => css("--quiet"), grid: { stroke: () => css("--line"), width: 1 }, font: "13px system-ui" };
       const time = (seconds) => (finished ? number(seconds) + " s" : clock(seconds * 1e3));
+      const widthFor = (plot, labels) => Math.max(66, 20 + 8.5 * Math.max(0, ...(labels ?? []).map((it) => it.length)));
       return new uPlot(
         {
           width: 300,
@@ -210,7 +211,7 @@
           scales: { x: { time: false }, y: { range: (plot, low, high) => [0, Math.max(high * 1.1, 1)] } },
           axes: [
             { ...axis, size: 28, space: finished ? 50 : 90, values: (plot, splits) => splits.map(time) },
-            { ...axis, size: 66, space: 35, values: (plot, splits) => splits.map((it) => number(it, it % 1 ? 1 : 0)) },
+            { ...axis, size: widthFor, space: 35, values: (plot, splits) => splits.map((it) => number(it, it % 1 ? 1 : 0)) },
           ],
           series: [{}, { stroke: () => css(color), fill: () => css(color) + "22", width: 2, points: { show: false } }],
           hooks: { draw: [markFailures] },
