@@ -48,6 +48,7 @@ public record ImageBuilder(
     NO_BASE(
         "no image found in (manifest list|image index)|no match for platform|no matching manifest"
             + "|creating build container.*(image not known|docker://localhost/|resource is denied)"),
+    SHORT_NAME("short-name resolution enforced|did not resolve to an alias"),
     NO_IDS("insufficient UIDs or GIDs|newuidmap|no subuid ranges"),
     /** Only a warning, but the result has the name of the wrong processor. */
     OTHER_BASE("does not match the expected platform|was pulled with platform"),
@@ -78,6 +79,9 @@ public record ImageBuilder(
       if (failedWith(Symptom.NO_EMULATOR)) {
         return "RUN needs an emulator for %s on this host: sudo apt-get install qemu-user-static%s"
             .formatted(processor, processor == Processor.AMD64 ? "" : "; or use --arch amd64");
+      }
+      if (failedWith(Symptom.SHORT_NAME)) {
+        return "this host's registries.conf leaves open which registry has the base image; write the registry before its name in FROM";
       }
       if (failedWith(Symptom.NO_IDS)) {
         return "without root it needs the package uidmap, and a range for this user in /etc/subuid and /etc/subgid";
@@ -198,7 +202,7 @@ public record ImageBuilder(
     return id;
   }
 
-  private boolean hasBuildx(Path docker) throws IOException {
+  private boolean hasBuildx(Path docker) throws IOException, InterruptedException {
     try (InputStream help = start(docker, List.of("build", "--help")).getInputStream()) {
       return new String(help.readAllBytes(), UTF_8).contains("--load");
     }
@@ -235,11 +239,15 @@ public record ImageBuilder(
     }
   }
 
-  private Process start(Path tool, List<String> arguments) throws IOException {
+  private Process start(Path tool, List<String> arguments)
+      throws IOException, InterruptedException {
     ProcessBuilder program =
         new ProcessBuilder(ToolSettings.commandLine(environment, tool, arguments));
     program.environment().putAll(environment);
     ToolSettings.resolveShortNames(program.environment(), work);
+    if (!tool.endsWith("docker") && arguments.get(0).equals("build")) {
+      var unused = DockerLogins.passOn(program.environment(), Optional.empty(), work);
+    }
     return program.redirectErrorStream(true).start();
   }
 

@@ -131,6 +131,9 @@ public record ImageStore(Path folder, Path work, Progress progress, Processor pr
    */
   private Image refresh(Reference reference, String name, Path last, Optional<Image> before)
       throws IOException, InterruptedException {
+    if (reference.isInRegistry()) { // one that does not answer takes a minute
+      progress.note("Asking the registry for " + name);
+    }
     try {
       Image image = RegistryTrouble.retry(() -> present(reference, name));
       DurableFile.replace(last, image.digest().getBytes(UTF_8));

@@ -90,6 +90,14 @@ record Reference(String transport, String place, Optional<Path> archive) {
     return transport.equals(REGISTRY);
   }
 
+  /** As {@code docker login} names it. */
+  String registry() {
+    String first = place.substring("//".length()).replaceFirst("^[^/]*$|/.*", "");
+    return first.matches("localhost|.*[.:].*") && !first.matches("(index\\.)?docker\\.io")
+        ? first
+        : DockerLogins.HUB;
+  }
+
   /** Like Docker, vmft lets a registry on this computer do without TLS. */
   boolean isOnLoopback() {
     return isInRegistry() && place.matches("//(localhost|127(\\.\\d+){3})(:\\d+)?/.*");

@@ -90,6 +90,10 @@ record Skopeo(Reference image, Processor processor, Path work) {
     ProcessBuilder program =
         new ProcessBuilder(line).redirectOutput(output).redirectError(errors.toFile());
     ToolSettings.findLogins(program.environment(), work);
+    Optional<String> helper =
+        image.isInRegistry()
+            ? DockerLogins.passOn(program.environment(), Optional.of(image.registry()), work)
+            : Optional.empty();
     Process skopeo = Tools.start(program, "skopeo");
     try {
       skopeo.getOutputStream().close();
@@ -98,7 +102,7 @@ record Skopeo(Reference image, Processor processor, Path work) {
       skopeo.destroyForcibly();
     }
     if (skopeo.exitValue() != 0) {
-      throw explain(Tools.lastLine(errors));
+      throw explain(Tools.lastLine(errors), helper);
     }
   }
 
@@ -130,7 +134,10 @@ record Skopeo(Reference image, Processor processor, Path work) {
     return inside == null ? file.length() : Stream.of(inside).mapToLong(Skopeo::bytesIn).sum();
   }
 
-  private IOException explain(String line) {
+  /**
+   * @param helper of Docker, if it had no login
+   */
+  private IOException explain(String line, Optional<String> helper) {
     String text =
         line.replaceFirst(".*level=fatal msg=\"(.*)\"$", "$1")
             .replace("\\\"", "'")
@@ -138,7 +145,15 @@ record Skopeo(Reference image, Processor processor, Path work) {
     if (text.matches("(?i).*(unauthorized|denied|authentication required|invalid username).*")
         && !text.contains("permission denied")) {
       return new IOException(
-          "the registry has no such image, or wants a login; check the name, or type 'docker login' or 'podman login'");
+          "the registry has no such image, or wants a login; check the name, or type 'docker login' or 'podman login'"
+              + (System.getenv("VMFT_AS_ROOT") != null
+                  ? ". Under sudo, Docker's credential helper is out of reach; then type 'skopeo login'"
+                  : helper
+                      .map(
+                          it ->
+                              ". %s has no login for it, or does not run; then type 'skopeo login'"
+                                  .formatted(it))
+                      .orElse("")));
     }
     if (text.matches(
         "(?i).*(manifest unknown|name unknown|no descriptor found|tag .* not found).*")) {

@@ -9,12 +9,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Changes the environment of skopeo, buildah and podman, so that they find what Docker would. */
 final class ToolSettings {
   private static final String RUNTIME_FOLDER = "XDG_RUNTIME_DIR";
   private static final String REGISTRIES = "CONTAINERS_REGISTRIES_CONF";
+  private static final String ONLY_HUB = "unqualified-search-registries = [\"docker.io\"]";
+  private static final Pattern LIST_WITH_HUB =
+      Pattern.compile(
+          "(?m)^\\h*unqualified-search-registries\\h*=\\h*\\[[^]]*[\"']docker\\.io[\"'][^]]*]");
+  private static final Pattern ENFORCING =
+      Pattern.compile("(?m)^\\h*short-name-mode\\h*=\\h*[\"']enforcing");
 
   private ToolSettings() {}
 
@@ -59,7 +66,8 @@ final class ToolSettings {
 
   /**
    * Debian's buildah and podman search no registry for a name such as {@code nginx:alpine}. The
-   * host's other settings stay, and so does a search list of its own.
+   * host's other settings stay, and so does a search list of its own that works without a terminal.
+   * That of RHEL and Fedora asks the user to choose; the answer is Docker's registry.
    */
   static void resolveShortNames(Map<String, String> environment, Path work) throws IOException {
     Optional<Path> file =
@@ -72,10 +80,15 @@ final class ToolSettings {
             .filter(Files::isRegularFile)
             .findFirst();
     String own = file.isPresent() ? Files.readString(file.get()) : "";
+    String settings = own;
     // The second form is the old format, which cannot be mixed with the first.
     if (own.lines()
         .noneMatch(it -> it.matches("\\s*(unqualified-search-registries|\\[registries\\.).*"))) {
-      String settings = "unqualified-search-registries = [\"docker.io\"]\n" + own;
+      settings = ONLY_HUB + "\n" + own;
+    } else if (ENFORCING.matcher(own).find()) {
+      settings = LIST_WITH_HUB.matcher(own).replaceFirst(ONLY_HUB);
+    }
+    if (!settings.equals(own)) {
       environment.put(
           REGISTRIES, Files.writeString(work.resolve("registries.conf"), settings).toString());
     }

@@ -146,4 +146,45 @@ final class ImageBuilderTest {
     assertThatThrownBy(this::build)
         .hasMessageContaining("'podman build' has failed; RUN needs an emulator");
   }
+
+  @ParameterizedTest
+  @CsvSource({"enforcing,docker.io,false", "permissive,docker.io,true", "enforcing,b.example,true"})
+  void searchListThatWouldAskTheUserMeansDockerHub(String mode, String other, boolean stays)
+      throws Exception {
+    Files.writeString(
+        Files.createDirectories(folder.resolve(".config/containers")).resolve("registries.conf"),
+        "unqualified-search-registries = [\"a.example\",\n \"%s\"]\nshort-name-mode = \"%s\"\n"
+            .formatted(other, mode));
+    install(
+        "podman",
+        "/bin/cat ${CONTAINERS_REGISTRIES_CONF:-$HOME/.config/containers/registries.conf}\n"
+            + TOOL);
+    build();
+
+    assertThat(notes.get(1)).endsWith(stays ? " = [\"a.example\"," : " = [\"docker.io\"]");
+    assertThat(notes).contains("  short-name-mode = \"%s\"".formatted(mode));
+  }
+
+  @Test
+  void unresolvedShortNameIsNoMatterOfThePlatform() throws IOException {
+    install(
+        "buildah",
+        "echo Error: creating build container: short-name resolution enforced but cannot prompt without a TTY; exit 125");
+    assertThatThrownBy(this::build)
+        .hasMessageEndingWith("write the registry before its name in FROM");
+  }
+
+  @Test
+  void builderGetsTheLoginsOfDockersHelper() throws Exception {
+    Files.writeString(
+        Files.createDirectory(folder.resolve(".docker")).resolve("config.json"),
+        "{\"credsStore\": \"fake\", \"auths\": {\"a.example\": {}, \"locked.example\": {}}}");
+    install(
+        "docker-credential-fake",
+        "[ $(/bin/cat) = a.example ] && echo '{\"Username\": \"a\", \"Secret\": \"b\"}'");
+    install("buildah", "[ $1 != build ] || /bin/cat $DOCKER_CONFIG/config.json\n" + TOOL);
+    build();
+
+    assertThat(notes.get(1)).contains("{\"a.example\":{\"auth\":\"YTpi\"},\"locked.example\":{}}");
+  }
 }

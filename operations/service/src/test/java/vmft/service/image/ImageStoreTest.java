@@ -195,7 +195,9 @@ final class ImageStoreTest {
     Image old = fetch(tag);
     assertIs(old, "old");
     assertThat(fetch(tag)).isEqualTo(old);
-    assertThat(notes).containsExactly("Fetching " + tag + ", 2 layers");
+    assertThat(notes)
+        .filteredOn(it -> it.startsWith("Fetching"))
+        .containsExactly("Fetching " + tag + ", 2 layers");
 
     registry.put("moving", "1", TinyImage.docker(RISCV, "new"));
     Image moved = fetch(tag);
@@ -263,7 +265,9 @@ final class ImageStoreTest {
 
       assertThat(fetch(tag)).isEqualTo(image);
       assertThat(image.processor()).isEqualTo(Processor.RISCV64);
-      assertThat(notes).containsExactly("Fetching " + tag + ", 1 layer");
+      assertThat(notes)
+          .filteredOn(it -> it.startsWith("Fetching"))
+          .containsExactly("Fetching " + tag + ", 1 layer");
       try (HostileTar tar = HostileTar.open(image.layers().get(0).file(), bytes -> {})) {
         assertThat(tar.next().getName()).isEqualTo("small");
       }
@@ -280,7 +284,7 @@ final class ImageStoreTest {
       notes.clear();
 
       assertThat(fetch(tag)).isEqualTo(old);
-      assertThat(notes).singleElement().asString().contains(why, "fetched before");
+      assertThat(notes).hasSize(2).last().asString().contains(why, "fetched before");
       gate.refuse(kind, status, 0);
       assertIs(fetch(tag), "new");
     }
@@ -350,22 +354,56 @@ final class ImageStoreTest {
           "{\"auths\": {\"%s\": {\"auth\": \"%s\"}}}"
               .formatted(closed.address(), login)
               .getBytes(UTF_8));
-      ProcessBuilder user =
-          new ProcessBuilder(
-                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                  "-XX:TieredStopAtLevel=1",
-                  "-cp",
-                  System.getProperty("java.class.path"),
-                  FetchAtHome.class.getName(),
-                  tag)
-              .redirectErrorStream(true);
-      user.environment().keySet().retainAll(List.of("PATH"));
-      user.environment()
-          .putAll(Map.of("HOME", folder.toString(), "XDG_RUNTIME_DIR", folder.toString()));
+      assertThat(fetchAtHome(tag)).contains("fetched " + image.digest());
 
-      assertThat(new String(user.start().getInputStream().readAllBytes(), UTF_8))
-          .contains("fetched " + image.digest());
+      Files.writeString(folder.resolve(".docker/config.json"), "{\"credsStore\": \"fake\"}");
+      assertThat(fetchAtHome(tag))
+          .contains("docker-credential-fake has no login", "'skopeo login'");
+
+      Path helper =
+          Files.writeString(
+              folder.resolve("docker-credential-fake"),
+              "#!/bin/sh\n[ $(cat) = %s ] && echo '{\"Username\": \"anna\", \"Secret\": \"secret\"}'"
+                  .formatted(closed.address()));
+      assertThat(helper.toFile().setExecutable(true)).isTrue();
+      assertThat(fetchAtHome(tag))
+          .contains("Asking the registry for " + tag, "fetched " + image.digest());
     }
+  }
+
+  /** Only parses. */
+  @Test
+  void loginsHaveTheNamesThatDockerGivesThem() {
+    assertThat(
+            List.of(
+                "redis:8", "anna/app", "docker.io/anna/app", "a.example/app", "localhost:5000/app"))
+        .map(it -> Reference.parse(it, folder).registry())
+        .containsExactly(
+            DockerLogins.HUB, DockerLogins.HUB, DockerLogins.HUB, "a.example", "localhost:5000");
+  }
+
+  private String fetchAtHome(String tag) throws IOException {
+    ProcessBuilder user =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                FetchAtHome.class.getName(),
+                tag)
+            .redirectErrorStream(true);
+    user.environment().clear();
+    user.environment()
+        .putAll(
+            Map.of(
+                "HOME",
+                folder.toString(),
+                "XDG_RUNTIME_DIR",
+                folder.toString(),
+                "PATH",
+                folder + ":" + System.getenv("PATH")));
+
+    return new String(user.start().getInputStream().readAllBytes(), UTF_8);
   }
 
   /** skopeo finds logins through the environment, which only a new process can have changed. */
@@ -375,7 +413,7 @@ final class ImageStoreTest {
     public static void main(String[] arguments) throws InterruptedException {
       Path home = Path.of(System.getenv("HOME"));
       Image image =
-          new ImageStore(home.resolve("store"), home, line -> {}, Processor.RISCV64)
+          new ImageStore(home.resolve("store"), home, System.out::println, Processor.RISCV64)
               .fetch(new Service.Container(arguments[0], home, "--container"));
       System.out.println("fetched " + image.digest());
     }
