@@ -17,7 +17,7 @@ import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.host.records.VolumeSetting;
 import vmft.machine.Architecture;
-import vmft.net.Publication;
+import vmft.net.PortRange;
 import vmft.service.guest.GuestBuilder;
 import vmft.setup.GuestFolder;
 import vmft.setup.Guests;
@@ -58,7 +58,7 @@ final class ImageCommand extends Subcommand {
   @Option(
       names = "--publish",
       paramLabel = "[HOST:]PORT:GUESTPORT[/udp]",
-      description = "A port of its machines. Repeatable.")
+      description = "A port or a range of its machines. Repeatable.")
   private List<String> ports = List.of();
 
   @Option(
@@ -77,7 +77,7 @@ final class ImageCommand extends Subcommand {
               "expected --package, --copy, --container or --file; see ./vmft image --help"));
     }
     try {
-      ports.forEach(Publication::parse);
+      ports = ports.stream().flatMap(it -> PortRange.expand(it).stream()).toList();
     } catch (IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, "--publish: " + e.getMessage(), e);
     }

@@ -27,6 +27,7 @@ import vmft.host.records.VolumeSetting;
 import vmft.image.GuestFiles;
 import vmft.local.LocalMachine;
 import vmft.local.LocalVolume;
+import vmft.net.PortRange;
 import vmft.net.Publication;
 import vmft.net.tap.HostNetwork;
 import vmft.protocol.Roster;
@@ -66,7 +67,7 @@ final class UpOptions {
       paramLabel = "[HOST:]PORT:GUESTPORT[/udp]",
       converter = PublicationConverter.class,
       description =
-          "Forward a port of every host to the guest. Repeatable. HOST is an address that the hosts"
+          "Forward a port of every host to the guest, or a range as in 8000-8002:80-82. Repeatable. HOST is an address that the hosts"
               + " listen on (default: all; on one computer, 127.0.0.1). A machine without this option has no network, unless"
               + " --address, --bridge or --switch names one.")
   private List<String> typedPorts = List.of();
@@ -167,7 +168,7 @@ final class UpOptions {
   static final class PublicationConverter implements ITypeConverter<String> {
     @Override
     public String convert(String text) {
-      var unused = new Main.Parser<>(Publication::parse).convert(text);
+      var unused = new Main.Parser<>(PortRange::expand).convert(text);
       return text;
     }
   }
@@ -247,7 +248,11 @@ final class UpOptions {
   Order order(MachineOptions machine, Services network, boolean local, Predicate<String> isGiven) {
     Optional<ServiceGuest> services = machine.services();
     services.ifPresent(it -> adopt(it, network));
-    ports = typedPorts.stream().map(it -> publication(it, local)).toList();
+    ports =
+        typedPorts.stream()
+            .flatMap(it -> PortRange.expand(it).stream())
+            .map(it -> publication(it, local))
+            .toList();
     check(network, isGiven);
     AddressOptions own = AddressOptions.parse(addresses, gateways, dns);
 
@@ -355,7 +360,7 @@ final class UpOptions {
     return backups;
   }
 
-  private void adopt(ServiceGuest guest, Services network) {
+  void adopt(ServiceGuest guest, Services network) {
     guest.check(volume);
     boolean usesAddress =
         !network.hasNetwork() && (!addresses.isEmpty() || (hasAddress && typedPorts.isEmpty()));

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
+import vmft.net.PortRange;
 import vmft.net.Publication;
 import vmft.net.gateway.GatewayUplink;
 import vmft.net.netty.SwitchServer;
@@ -26,10 +27,11 @@ final class UplinkOptions {
   @Option(
       names = "--publish",
       paramLabel = "[HOST:]PORT:GUESTPORT[/udp]",
+      converter = UpOptions.PublicationConverter.class,
       description =
-          "Forward a port of this host to the guest; implies --nat. Repeatable. HOST defaults to"
+          "Forward a port or a range of this host to the guest; implies --nat. Repeatable. HOST defaults to"
               + " 127.0.0.1.")
-  private List<Publication> publications = List.of();
+  private List<String> ports = List.of();
 
   @Option(
       names = "--tap",
@@ -40,10 +42,17 @@ final class UplinkOptions {
   private String tap;
 
   /** Publishes a guest's own ports, unless options name some. */
-  void usePorts(List<String> ports) {
-    if (publications.isEmpty()) {
-      publications = ports.stream().map(Publication::parse).toList();
+  void usePorts(List<String> own) {
+    if (ports.isEmpty()) {
+      ports = own;
     }
+  }
+
+  private List<Publication> publications() {
+    return ports.stream()
+        .flatMap(it -> PortRange.expand(it).stream())
+        .map(Publication::parse)
+        .toList();
   }
 
   /** Whether any option is given. */
@@ -52,7 +61,7 @@ final class UplinkOptions {
   }
 
   private boolean usesGateway() {
-    return nat || !publications.isEmpty();
+    return nat || !ports.isEmpty();
   }
 
   /**
@@ -73,7 +82,7 @@ final class UplinkOptions {
           server,
           tapUplink,
           usesGateway()
-              ? GatewayUplink.start(publications, GatewayUplink.Site.SINGLE_SWITCH, server, notes)
+              ? GatewayUplink.start(publications(), GatewayUplink.Site.SINGLE_SWITCH, server, notes)
               : null);
     } catch (IOException | RuntimeException e) {
       new ConnectedSwitch(server, tapUplink, null).close();
@@ -108,8 +117,8 @@ final class UplinkOptions {
     if (usesGateway()) {
       parts.add("connected to this host's network through a gateway");
     }
-    for (Publication publication : publications) {
-      parts.add("publishes " + publication);
+    for (PortRange range : PortRange.of(publications())) {
+      parts.add("publishes " + range);
     }
     return parts;
   }

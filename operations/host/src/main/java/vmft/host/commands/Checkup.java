@@ -34,6 +34,7 @@ import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Reach;
 import vmft.host.records.Setting;
+import vmft.net.PortRange;
 import vmft.net.Publication;
 import vmft.protocol.ReplicaState;
 import vmft.run.OfferedMachine;
@@ -223,16 +224,22 @@ public record Checkup(
 
   /** Where clients find the machine; empty without a network. */
   public String clients(Blueprint blueprint, Fleet fleet) {
-    List<String> serving = holder.map(ReplicaReport::reach).map(Reach::serving).orElse(List.of());
+    return clients(
+        blueprint, holder.map(ReplicaReport::reach).map(Reach::serving).orElse(List.of()), fleet);
+  }
+
+  /** The address of one computer's hosts would hide that a port is open to the network. */
+  static String clients(Blueprint blueprint, List<String> serving, Fleet fleet) {
     List<String> addresses = new ArrayList<>();
-    for (Publication port : blueprint.ports()) {
+    for (PortRange range : PortRange.of(blueprint.ports())) {
+      Publication port = range.first();
       String protocol = port.protocol() == Publication.Protocol.UDP ? "/udp" : "";
       for (String host : serving) {
         String address =
-            port.host().equals(Publication.ALL_ADDRESSES)
+            port.host().equals(Publication.ALL_ADDRESSES) && !fleet.isOneComputer()
                 ? fleet.host(host).map(HostRecord::address).orElse(host)
                 : port.host().replaceAll("[\\[\\]]", "");
-        addresses.add(new HostAndPort(address, port.port()) + protocol);
+        addresses.add(new HostAndPort(address, port.port()) + range.end() + protocol);
       }
     }
     blueprint.addresses().forEach(it -> addresses.add(it.toString()));

@@ -14,6 +14,7 @@ import vmft.json.Json;
 import vmft.machine.Architecture;
 import vmft.machine.MachineConfig;
 import vmft.nbd.NbdUri;
+import vmft.net.PortRange;
 import vmft.net.Publication;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Lan;
@@ -35,7 +36,7 @@ public record Blueprint(
     Map<Setting, String> settings,
     Set<Setting> chosen) {
   /** Bounds the size of a blueprint. */
-  public static final int MAX_PORTS = 100;
+  public static final int MAX_PORTS = PortRange.MAX_PORTS;
 
   public static final String DEFAULT_KEEP = "10m";
 
