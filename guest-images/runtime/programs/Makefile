@@ -13,7 +13,7 @@ all: $(PROGRAMS)
 
 objects = $(patsubst %,$(BUILD)/%.o,$(1))
 
-$(BUILD)/supervisor: $(call objects,plan decide health describe thrashing conntrack console container job output pressure report)
+$(BUILD)/supervisor: $(call objects,plan decide health describe thrashing conntrack console container job output pressure report syslog)
 
 $(PROGRAMS): %: %.o $(call objects,start io memory system text mailbox) $(SHARED)/link.ld
 	$(CC) $(LDFLAGS) $(filter %.o,$^) -lgcc -o $@

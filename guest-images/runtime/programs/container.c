@@ -11,6 +11,7 @@ static void enter_cgroup(const struct settings *settings) {
 static void run(struct container *container) {
   const struct settings *settings = container->settings;
   int output = open_output(&container->output, container->label);
+  container->syslog = open_syslog(settings->name);
   watch_pressure(&container->pressure, settings->name);
   if (fork_job(&container->launch)) {
     char bundle[256];
@@ -61,6 +62,7 @@ static void begin_ending(struct container *container, int status) {
   if (container->settings->shares_processes) write_text(in_cgroup(name, "cgroup.kill"), "1");
   signal_job(&container->check, SIGKILL);
   container->check = (struct job){0};
+  close_syslog(&container->syslog, container->label);
   end_output(&container->output);
 }
 

@@ -4,12 +4,14 @@
 #include "job.h"
 #include "output.h"
 #include "pressure.h"
+#include "syslog.h"
 
 struct container {
   const struct settings *settings;
   const char *label; // see output
   struct job deletion, launch, first_process, check, post_start, pre_stop;
   struct output output;
+  int syslog; // 0 when it is closed
   struct pressure pressure;
   bool has_run, is_ending;
   int status;

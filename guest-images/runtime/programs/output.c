@@ -32,14 +32,17 @@ static void finish_line(void) {
   unfinished = NULL;
 }
 
+static void begin_line(const char *label) {
+  finish_line();
+  if (!label) return;
+  put_text(label);
+  put_text(" | ");
+}
+
 // A very long line comes in parts, which stay together unless another line comes between them.
 static void put_held(struct output *output) {
   if (output->held == 0) return;
-  if (output->label && unfinished != output) {
-    finish_line();
-    put_text(output->label);
-    put_text(" | ");
-  }
+  if (unfinished != output) begin_line(output->label);
   put(output->line, output->held);
   unfinished = output->line[output->held - 1] == '\n' ? NULL : output;
   output->held = 0;
@@ -82,6 +85,16 @@ void end_output(struct output *output) {
   if (output->pipe) call(SYS_ioctl, output->pipe, FIONREAD, (long)&bytes);
   output->left = bytes;
   if (bytes == 0) close_output(output);
+}
+
+void show_lines(const char *label, const char *text) {
+  while (*text) {
+    begin_line(label);
+    while (*text && *text != '\n') put(text++, 1);
+    put_text("\n");
+    if (*text) text++;
+  }
+  flush();
 }
 
 void say(const char *text) {

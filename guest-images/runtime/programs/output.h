@@ -18,6 +18,8 @@ int open_output(struct output *output, const char *label);
 void show_output(struct output *output, long now);
 // Makes the output end with what the pipe has. A process that has outlived its container could keep the pipe open.
 void end_output(struct output *output);
+// Shows a text as whole lines of a container.
+void show_lines(const char *label, const char *text);
 
 // Writes a line of the supervisor.
 void say(const char *text);

@@ -123,7 +123,8 @@ static void serve_stalls(struct pressure *watched, short found) {
 
 static void await_and_serve_files(void) {
   enum { SIGNALS, KEYBOARD, STALLS, OF_SERVICES };
-  struct awaited files[OF_SERVICES + 2 * MAX_SERVICES], *outputs = files + OF_SERVICES, *stalls = outputs + machine.plan.count;
+  struct awaited files[OF_SERVICES + 3 * MAX_SERVICES], *outputs = files + OF_SERVICES;
+  struct awaited *syslogs = outputs + machine.plan.count, *stalls = syslogs + machine.plan.count;
   long deadline = has_untaken_ends() ? now : earlier(report_at, next_deadline(&machine));
   files[SIGNALS] = if_open(signals, POLLIN);
   files[KEYBOARD] = (struct awaited){has_keyboard && !shell.process ? CONSOLE : -1, POLLIN, 0};
@@ -133,13 +134,15 @@ static void await_and_serve_files(void) {
     bool rests = now < output->rests_until;
     if (rests) deadline = earlier(deadline, output->rests_until);
     outputs[i] = if_open(rests ? 0 : output->pipe, POLLIN);
+    syslogs[i] = if_open(containers[i].syslog, POLLIN);
     stalls[i] = if_open(containers[i].pressure.stalls, POLLPRI);
   }
 
-  await_files(files, OF_SERVICES + 2 * machine.plan.count, deadline);
+  await_files(files, OF_SERVICES + 3 * machine.plan.count, deadline);
   now = now_millis();
 
   for (int i = 0; i < machine.plan.count; i++) {
+    if (syslogs[i].found) show_syslog(containers[i].syslog, containers[i].label);
     if (outputs[i].found) show_output(&containers[i].output, now);
     serve_stalls(&containers[i].pressure, stalls[i].found);
   }

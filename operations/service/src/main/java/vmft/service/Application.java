@@ -1,7 +1,10 @@
 package vmft.service;
 
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * The services of one machine.
@@ -9,8 +12,10 @@ import java.util.Optional;
  * @param services each after those that it depends on
  * @param ports only of a Compose file
  * @param routed whether they come from a Compose file, so that each can have an address of its own
+ * @param sysctls for the machine, and for each container that has no value of its own
  */
-public record Application(List<Service> services, List<Port> ports, boolean routed) {
+public record Application(
+    List<Service> services, List<Port> ports, boolean routed, Map<String, String> sysctls) {
   public static final int MAX_SERVICES = 16;
 
   /** The name of the service of a folder or of a single container. */
@@ -33,6 +38,17 @@ public record Application(List<Service> services, List<Port> ports, boolean rout
   public Application {
     services = List.copyOf(services);
     ports = List.copyOf(ports);
+    sysctls = Collections.unmodifiableMap(new TreeMap<>(sysctls));
+  }
+
+  public Application(List<Service> services, List<Port> ports, boolean routed) {
+    this(services, ports, routed, Sysctls.USUAL);
+  }
+
+  public Application withSysctls(Map<String, String> further) {
+    Map<String, String> all = new TreeMap<>(sysctls);
+    all.putAll(further);
+    return new Application(services, ports, routed, all);
   }
 
   public Service service(String name) {

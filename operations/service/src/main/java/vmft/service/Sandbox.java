@@ -32,10 +32,13 @@ public record Sandbox(
   /** The most that Linux allows. */
   public static final long MAX_OPEN_FILES = 1 << 20;
 
-  /** With Podman's capabilities, and Docker's NET_RAW, without which many a ping cannot start. */
+  /**
+   * With Docker's capabilities except MKNOD. sshd needs AUDIT_WRITE to give a client a terminal.
+   */
   public static final Sandbox USUAL =
       new Sandbox(
           List.of(
+              "CAP_AUDIT_WRITE",
               "CAP_CHOWN",
               "CAP_DAC_OVERRIDE",
               "CAP_FOWNER",

@@ -186,6 +186,10 @@ record MountsSection(Value top, String service) {
       source.note("the machine loads its own kernel modules when a service needs them");
       return Optional.empty();
     }
+    if (path.equals("/dev/log") && target.equals(path)) {
+      source.note("the service has a /dev/log of its own, whose messages join its output");
+      return Optional.empty();
+    }
     if (path.matches(TIME_ZONE) && Files.notExists(source.file())) {
       source.note("this host has no %s, so the image's stays", path);
       return Optional.empty();

@@ -12,6 +12,7 @@ import vmft.core.Spelling;
 import vmft.service.Launch;
 import vmft.service.Sandbox;
 import vmft.service.Sandbox.Ulimit;
+import vmft.service.Sysctls;
 
 /** The keys of a service that give it rights and limits. They all end at the machine. */
 final class SandboxSection {
@@ -30,10 +31,6 @@ final class SandboxSection {
   private static final String ALL = "CAP_ALL";
   private static final String ULIMITS =
       "as|core|cpu|data|fsize|locks|memlock|msgqueue|nice|nofile|nproc|rss|rtprio|rttime|sigpending|stack";
-
-  /** Those that Linux keeps for each container. */
-  private static final String SYSCTLS =
-      "(net|fs\\.mqueue)(\\.[\\w-]+){1,8}|kernel\\.(msg(max|mnb|mni)|sem|shm(all|max|mni|_rmid_forced))";
 
   private static final long PERIOD_MICROS = 100_000;
 
@@ -168,8 +165,10 @@ final class SandboxSection {
         .pairs()
         .forEach(
             (name, value) -> {
-              if (!name.matches(SYSCTLS)) {
-                value.report("%s is no setting of a container, in Docker either", name);
+              if (!Sysctls.isOfContainer(name)) {
+                value.report(
+                    "%s is no setting of a container, in Docker either; set it for the machine with --sysctl",
+                    name);
               }
               sysctls.put(name, value.read(Value::text, ""));
             });

@@ -25,6 +25,7 @@ import vmft.service.Processor;
 import vmft.service.Progress;
 import vmft.service.Sandbox;
 import vmft.service.Service;
+import vmft.service.Sysctls;
 import vmft.service.image.ContainerDisk;
 import vmft.service.image.Image;
 import vmft.service.image.Layer;
@@ -111,6 +112,11 @@ final class Settings {
             + function("import_all", mounts.imports())
             + variable("runtime", "/images/" + disk.add(runtime)));
     files.put(".plan", new Plan(application, images, processor).words());
+    files.put(
+        ".sysctls",
+        application.sysctls().entrySet().stream()
+            .map(it -> it.getKey() + "=" + it.getValue() + "\n")
+            .collect(Collectors.joining()));
     if (application.routed()) {
       files.put(".routes", routes.rules());
       files.put(".routes6", routes.ipv6Rules());
@@ -235,13 +241,21 @@ final class Settings {
         + variable("shares_memory", sandbox.sharesMemory())
         + variable("shm_size", sandbox.shmBytes() == 0 ? "50%" : sandbox.shmBytes())
         + variable("open_input", sandbox.openInput())
-        + variable("sysctls", members(sandbox.sysctls()))
+        + variable("sysctls", members(sysctls(sandbox)))
         + variable("addresses", String.join(" ", routes.addresses(service)))
         + variable("address6", routes.ipv6Address(service))
         + variable("network", "/run/services/%s/network".formatted(routes.owner(service).name()))
         + variable("cable", routes.cable(service))
         + variable("router", Networking.ROUTER)
         + variable("stop_seconds", Plan.stopSeconds(service));
+  }
+
+  /** A new IPC namespace starts with Linux's defaults, not with the machine's values. */
+  private Map<String, String> sysctls(Sandbox sandbox) {
+    Map<String, String> sysctls = new TreeMap<>(application.sysctls());
+    sysctls.keySet().removeIf(it -> sandbox.sharesMemory() || !Sysctls.isOfIpc(it));
+    sysctls.putAll(sandbox.sysctls());
+    return sysctls;
   }
 
   /**
