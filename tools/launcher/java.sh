@@ -22,6 +22,7 @@ HOST_OPTIONS="$LATE_C2 -Xms48m -Xmn16m"
 run_java() {
   export_java_command "$@"
   name_tight_limits
+  keep_accents
   export VMFT_NATIVE=$VMFT_HOME/hypervisor/target/native
   export VMFT_GUESTS=$GUESTS
   [[ $GUESTS == *:* ]] || VMFT_GUESTS+=:$(data_dir)/guests # guests with services are never in a clone
@@ -42,7 +43,7 @@ export_java_command() {
   java_options "$CLASS_ARCHIVE"
   class_path
   case ${1-} in
-    run | up | start | image | exec | qemu | protect | primary | backup | host | tas | switch | disk | console | status | ps | logs) ;;
+    run | up | config | start | image | exec | qemu | protect | primary | backup | host | tas | switch | disk | console | status | ps | logs) ;;
     *) CLASS_PATH+=$WORKSHOP ;;
   esac
   export VMFT_JAVA_OPTS=$JAVA_OPTIONS
@@ -82,6 +83,15 @@ java_options() {
     options+=" -XX:SharedArchiveFile=$1 -Xlog:cds=off -Xlog:cds+dynamic=off -Xlog:class+path=off"
   fi
   JAVA_OPTIONS="$options ${VMFT_EXTRA_JAVA_OPTS-}"
+}
+
+# Java decodes arguments, variables and paths with the encoding of the locale. That is ASCII if none is set, or if one is not installed.
+keep_accents() {
+  local encoding
+  encoding=$(locale charmap 2>&1) || encoding=ANSI_X3.4-1968
+  [[ $encoding == ANSI_X3.4-1968 || $encoding == *$'\n'* ]] || return 0 # further lines are complaints
+  export VMFT_TYPED_LC_ALL=${VMFT_TYPED_LC_ALL-${LC_ALL-}}              # see vmft.core.TypedText
+  { export LC_ALL=C.UTF-8; } 2>/dev/null
 }
 
 # Java does not say which limit keeps it from starting.

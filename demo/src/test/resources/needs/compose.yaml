@@ -21,12 +21,17 @@ services:
     <<: *service
     user: nobody
     cap_add: [NET_ADMIN]
+  daemon:
+    <<: *service
+    user: nobody
+  collector:
+    <<: *service
   checked:
     <<: *service
     healthcheck: {test: [CMD, busybox, sh, -c, "sleep 999 & echo $$! >>/children; wait"], interval: 1s, timeout: 300ms}
   flood:
     <<: *service
-    depends_on: {vpn: *completed, capable: *completed, checked: *completed}
+    depends_on: {vpn: *completed, capable: *completed, daemon: *completed, collector: *completed, checked: *completed}
   limited:
     <<: *service
     mem_limit: 24m

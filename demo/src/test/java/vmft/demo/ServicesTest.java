@@ -294,6 +294,9 @@ class ServicesTest {
         start(
             "run",
             "needs-test",
+            "--sysctl=vm.swappiness=7",
+            "--sysctl=kernel.msgmax=9000",
+            "--sysctl=net.core.somaxconn=555",
             "-f",
             "compose.yaml",
             "--memory",
@@ -310,7 +313,13 @@ class ServicesTest {
               "vmft: service limited ran out of memory; raise its limit in the Compose file",
               "vmft: service leak ran out of memory; give the machine more with --memory",
               "last | neighbour says hello")
-          .contains("capable | mtu 1400", "checked | the child has ended");
+          .contains("capable | mtu 1400", "checked | the child has ended")
+          .contains("daemon | settings 1 1048576 7 9000 555 dev/mqueue mqueue", "collector | mine")
+          .containsSubsequence(
+              "daemon | count: 1",
+              "daemon | count: 40",
+              "daemon | named: line 1: wrong",
+              "daemon | exiting");
       assertThat(run.out().lines().filter(it -> it.startsWith("flood | ")).toList())
           .isEqualTo(
               Stream.concat(

@@ -1,7 +1,7 @@
 package vmft.setup;
 
 import java.io.IOException;
-import java.io.Reader;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import vmft.core.Spelling;
+import vmft.core.TextFile;
 import vmft.core.VmftException;
 import vmft.image.GuestFiles;
 
@@ -84,7 +85,7 @@ public record GuestFolder(GuestFiles files, String append, Integer memoryMiB) {
   private static Integer memory(Path file, Properties properties) {
     String text = properties.getProperty("memory-mib");
     try {
-      return text == null ? null : MemorySize.parseMiB(text.strip());
+      return text == null ? null : MemorySize.parseMiB(text);
     } catch (IllegalArgumentException e) {
       throw bad(file, "memory-mib: " + e.getMessage());
     }
@@ -102,17 +103,23 @@ public record GuestFolder(GuestFiles files, String append, Integer memoryMiB) {
   /** One of the other names; empty if it has no value. */
   public static Optional<String> property(Path folder, String name) {
     return Optional.ofNullable(load(folder.resolve(PROPERTIES)).getProperty(name))
-        .map(String::strip)
         .filter(it -> !it.isEmpty());
   }
 
   private static Properties load(Path file) {
     Properties properties = new Properties();
-    try (Reader reader = Files.newBufferedReader(file)) {
-      properties.load(reader);
+    try {
+      properties.load(new StringReader(TextFile.read(file)));
     } catch (IOException | IllegalArgumentException e) {
       throw bad(file, "expected lines of name=value: " + e.getMessage());
     }
-    return properties;
+    Properties stripped = new Properties();
+    properties.forEach((name, value) -> stripped.put(strip(name), strip(value)));
+    return stripped;
+  }
+
+  /** Blanks at the end of a line are invisible, and text from a web page has no-break spaces. */
+  private static String strip(Object text) {
+    return text.toString().replaceAll("^\\h+|(?<!\\h)\\h+$", "");
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,24 @@ class GuestFolderTest {
                 folder.resolve("Image"), Path.of("/srv/initrd"), "default", null, null, null));
     assertThat(guest.append()).isEqualTo("console=ttyS0 quiet");
     assertThat(guest.memoryMiB()).isEqualTo(256);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "UTF-8, '\ufeffkernel=größe.elf\r\n'",
+    "UTF-8, 'kernel=größe.elf \t\n'",
+    "UTF-8, '\u00a0kernel\u00a0=\u00a0größe.elf\u00a0'",
+    "UTF-16LE, '\ufeffkernel = größe.elf\r\n'"
+  })
+  void fileOfAnyEditorIsRead(String encoding, String text) throws IOException {
+    Files.write(folder.resolve("guest.properties"), text.getBytes(Charset.forName(encoding)));
+    assertThat(GuestFolder.property(folder, "kernel")).contains("größe.elf");
+  }
+
+  @Test
+  void markAndBlankAreNoPartOfTheKernelsName() throws IOException {
+    assertThat(folder("\ufeffkernel=hello.elf \r\n").files().kernel())
+        .isEqualTo(folder.resolve("hello.elf"));
   }
 
   @Test

@@ -35,13 +35,13 @@ record ArchitectureFacts(Optional<Processor> existing, Optional<String> obstacle
         machine.architecture().map(ArchitectureFacts::processor), obstacleHere());
   }
 
+  static ArchitectureFacts of(ListedMachines list, String name) {
+    return list.fleet().map(it -> of(it, name)).orElseGet(() -> of(LocalMachine.named(name)));
+  }
+
   /** For a guest that a later command starts. It replaces one of that name like a machine. */
   static ArchitectureFacts ofGuest(Path place, TlsSettings tls, String name) {
-    ArchitectureFacts machine =
-        ListedMachines.ask(tls, name)
-            .fleet()
-            .map(it -> of(it, name))
-            .orElseGet(() -> of(LocalMachine.named(name)));
+    ArchitectureFacts machine = of(ListedMachines.ask(tls, name), name);
     return new ArchitectureFacts(
         machine.existing.or(
             () ->

@@ -146,6 +146,11 @@ public final class MachineOptions {
     guest = built.toString();
   }
 
+  /** The name that was typed is that of a guest which has not been built. */
+  void forgetGuest() {
+    guest = null;
+  }
+
   /** Empty unless the guest has services. */
   Optional<ServiceGuest> services() {
     Optional<ServiceGuest> found =

@@ -26,6 +26,7 @@ import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 import vmft.channel.HostAndPort;
 import vmft.core.Program;
+import vmft.core.TypedText;
 import vmft.core.Version;
 import vmft.engine.jit.memory.WindowRules;
 import vmft.host.ExportArgument;
@@ -34,7 +35,6 @@ import vmft.host.records.VolumeSetting;
 import vmft.inspect.SlicedReplay.Slice;
 import vmft.log.EntryType;
 import vmft.machine.Architecture;
-import vmft.net.Publication;
 import vmft.playback.Moment;
 import vmft.tas.raft.ArbiterGroup;
 
@@ -47,6 +47,7 @@ public final class Main implements Callable<Integer> {
         Map.ofEntries(
             entry("run", RunCommand.class),
             entry("up", UpCommand.class),
+            entry("config", ConfigCommand.class),
             entry("stop", LifecycleCommand.Stop.class),
             entry("start", LifecycleCommand.Start.class),
             entry("remove", LifecycleCommand.Remove.class),
@@ -112,6 +113,7 @@ public final class Main implements Callable<Integer> {
     }
     WaitNotice.startFor(args);
     try {
+      TypedText.requireArguments(args);
       OptionalInt relayed = RelayedCommand.run(args);
       if (relayed.isPresent()) {
         System.exit(relayed.getAsInt());
@@ -171,7 +173,6 @@ public final class Main implements Callable<Integer> {
         .registerConverter(Architecture.class, new Parser<>(Architecture::of))
         .registerConverter(EntryType.class, new Parser<>(EntryType::parse))
         .registerConverter(ExportArgument.class, new Parser<>(ExportArgument::parse))
-        .registerConverter(Publication.class, new Parser<>(Publication::parse))
         .registerConverter(VolumeSetting.class, new Parser<>(VolumeSetting::parse))
         .registerConverter(TimeSpan.class, new Parser<>(TimeSpan::parse))
         .registerConverter(Moment.class, new Parser<>(Moment::parse))

@@ -7,6 +7,7 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.host.records.VolumeSetting;
 import vmft.machine.MachineConfig;
+import vmft.service.Application;
 import vmft.service.Mount;
 import vmft.service.guest.GuestBuilder;
 import vmft.setup.GuestFolder;
@@ -23,6 +24,15 @@ record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<St
   /** Its file has only what is in use. */
   private static final VolumeSetting USUAL_VOLUME =
       new VolumeSetting(VolumeSetting.ONLY_SIZE, 4L << 30);
+
+  /** What the guest of an application would say, except its images. */
+  static ServiceGuest of(Application application) {
+    return new ServiceGuest(
+        "",
+        application.routed(),
+        USUAL_VOLUME,
+        application.ports().stream().map(Application.Port::publication).toList());
+  }
 
   /** Empty for other guests. */
   static Optional<ServiceGuest> in(Path folder) {

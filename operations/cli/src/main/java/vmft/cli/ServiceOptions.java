@@ -22,6 +22,7 @@ import picocli.CommandLine.Spec;
 import vmft.core.Failure;
 import vmft.core.FileProblem;
 import vmft.core.Program;
+import vmft.core.TypedText;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.host.records.VolumeSetting;
@@ -32,6 +33,7 @@ import vmft.service.Launch;
 import vmft.service.Mount;
 import vmft.service.Progress;
 import vmft.service.Service;
+import vmft.service.Sysctls;
 import vmft.service.compose.ComposeFile;
 import vmft.service.compose.EnvFile;
 import vmft.service.guest.BuildCache;
@@ -104,6 +106,13 @@ final class ServiceOptions {
       description = "Run the service in this folder (default: that of its image, else /).")
   private String workdir;
 
+  @Option(
+      names = "--sysctl",
+      paramLabel = "NAME=VALUE",
+      description =
+          "Change a setting of the services' kernel, such as vm.swappiness=10. Repeatable.")
+  private List<String> sysctls = List.of();
+
   @Option(names = "--refresh", description = "Look for newer Debian packages, and a newer kernel.")
   private boolean refresh;
 
@@ -140,14 +149,6 @@ final class ServiceOptions {
   void buildFor(MachineOptions machine, ArchitectureFacts.Inquiry facts)
       throws InterruptedException {
     if (areGiven()) {
-      spec.commandLine().getParseResult().matchedOptions().stream()
-          .filter(MachineOptions::isFile)
-          .findFirst()
-          .ifPresent(
-              it ->
-                  refuse(
-                      it.longestName()
-                          + " cannot be combined with a service, which brings its own Linux"));
       machine.useGuest(
           build(machine.guest(), machine.wanted(), facts, GuestBuilder.Defaults.USUAL));
     }
@@ -160,13 +161,7 @@ final class ServiceOptions {
       ArchitectureFacts.Inquiry facts,
       GuestBuilder.Defaults defaults)
       throws InterruptedException {
-    if (name == null || !name.matches("\\w[\\w.-]{0,62}")) {
-      refuse(
-          "expected a name of up to 63 letters, digits and _.- first, as in %s shop --container IMAGE"
-              .formatted(Errors.typed(spec)));
-    }
-    ServiceGuest.requireMemory(
-        spec.commandLine().getParseResult().matchedOptionValue("--memory", null));
+    check(name);
     Path folder = UserFolders.cache(System.getenv()).resolve("services");
     Screen progress = new Screen(spec.commandLine().getErr());
     Application application = application(progress);
@@ -182,6 +177,25 @@ final class ServiceOptions {
           "cannot build the guest in %s: %s".formatted(folder, FileProblem.of(e)),
           e);
     }
+  }
+
+  /** Refuses a name and options that no machine with services can have. */
+  void check(String name) {
+    spec.commandLine().getParseResult().matchedOptions().stream()
+        .filter(MachineOptions::isFile)
+        .findFirst()
+        .ifPresent(
+            it ->
+                refuse(
+                    it.longestName()
+                        + " cannot be combined with a service, which brings its own Linux"));
+    if (name == null || !name.matches("\\w[\\w.-]{0,62}")) {
+      refuse(
+          "expected a name of up to 63 letters, digits and _.- first, as in %s shop --container IMAGE"
+              .formatted(Errors.typed(spec)));
+    }
+    ServiceGuest.requireMemory(
+        spec.commandLine().getParseResult().matchedOptionValue("--memory", null));
   }
 
   ArchitectureChoice choose(
@@ -210,11 +224,21 @@ final class ServiceOptions {
   }
 
   Application application(Progress progress) {
+    Map<String, String> settings = new TreeMap<>();
+    sysctls.stream()
+        .map(it -> checked("--sysctl", it, Sysctls::parse))
+        .forEach(it -> settings.put(it.getKey(), it.getValue()));
+    return services(progress).withSysctls(settings);
+  }
+
+  private Application services(Progress progress) {
     if (!files.isEmpty()) {
       for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
         if (option.longestName().equals("--publish")
             || (isOne(option)
-                && !option.longestName().matches("--file|--profile|--env-file|--refresh"))) {
+                && !option
+                    .longestName()
+                    .matches("--file|--profile|--env-file|--sysctl|--refresh"))) {
           refuse(
               option.longestName()
                   + " cannot be combined with --file; write it into the Compose file, or its variables into .env");
@@ -224,7 +248,10 @@ final class ServiceOptions {
         refuse("a command cannot be combined with --file; write it into the Compose file");
       }
       return ComposeFile.read(
-          new ComposeFile.Selection(files, variableFiles, profiles), System.getenv(), progress);
+          new ComposeFile.Selection(
+              files, variableFiles, profiles, spec.userObject() instanceof ConfigCommand),
+          TypedText.environment(),
+          progress);
     }
     if (!profiles.isEmpty()) {
       refuse("--profile needs a Compose file; name it with --file");
@@ -261,17 +288,19 @@ final class ServiceOptions {
 
   private Map<String, String> environment(Progress progress) {
     Map<String, String> environment = new TreeMap<>();
-    variableFiles.forEach(it -> environment.putAll(EnvFile.read(it, System.getenv(), progress)));
+    Map<String, String> here = TypedText.environment();
+    variableFiles.forEach(it -> environment.putAll(EnvFile.read(it, here, progress)));
     for (String variable : variables) {
       String[] pair = variable.split("=", 2);
-      String value = pair.length == 2 ? pair[1] : System.getenv(variable);
+      String value = pair.length == 2 ? pair[1] : here.get(variable);
       if (pair[0].isEmpty() || value == null) {
         // Anything else may be a value.
         refuse(
             "--env%s: expected KEY=VALUE, or the name of a variable that is exported here"
                 .formatted(variable.matches("[A-Z_]+") ? " " + variable : ""));
       }
-      environment.put(pair[0], value);
+      environment.put(
+          pair[0], pair.length == 2 ? value : TypedText.requireVariable(variable, value));
     }
     return environment;
   }

@@ -66,6 +66,21 @@ class UpCommand extends AgentCommand {
 
   @Override
   public Integer call() throws InterruptedException {
+    checkChangeOfArchitecture();
+    if (ThisHost.list(options().tls()).isEmpty()) {
+      return onThisComputer(false, Optional.empty());
+    }
+    checkForList();
+    service.buildFor(
+        options(),
+        () ->
+            ArchitectureFacts.of(
+                ListedHosts.with(options().tls(), this::read), upOptions.name(options())));
+    watchStdin();
+    return ListedHosts.with(options().tls(), this::up);
+  }
+
+  final void checkChangeOfArchitecture() {
     if (isGiven(ArchitectureChoice.CHANGE_OPTION)) {
       if (options().wanted().isEmpty()) {
         throw VmftException.badInput(
@@ -75,9 +90,9 @@ class UpCommand extends AgentCommand {
           Program.named(
               "WARNING: a database's files may depend on the architecture, because the sign of char differs. Keep a dump of it, and rebuild its indexes afterwards. ./vmft rollback does not undo this"));
     }
-    if (ThisHost.list(options().tls()).isEmpty()) {
-      return onThisComputer(false, Optional.empty());
-    }
+  }
+
+  final void checkForList() {
     refuse(
         option -> option.longestName().equals("--tas"),
         " cannot be combined with a list of hosts, who are the arbiter");
@@ -88,13 +103,30 @@ class UpCommand extends AgentCommand {
               " is for the replica of this command, so it cannot be combined with --detach; see ./vmft host --help"));
     }
     var unused = settings(); // refuses wrong values before anything changes
-    service.buildFor(
-        options(),
-        () ->
-            ArchitectureFacts.of(
-                ListedHosts.with(options().tls(), this::read), upOptions.name(options())));
-    watchStdin();
-    return ListedHosts.with(options().tls(), this::up);
+  }
+
+  final void checkForThisComputer() {
+    refuse(
+        option ->
+            option.longestName().equals("--bridge")
+                || (option.longestName().equals("--address") && !isGiven("--switch"))
+                || (!isForHosts(option)
+                    && !LOCAL.contains(option.longestName())
+                    && !MachineOptions.belongsTo(ProtocolOptions.class, option)),
+        Program.named(" needs a list of hosts, which './vmft host init' begins"));
+    if (upOptions.detaches()) {
+      refuse(option -> LOCAL.contains(option.longestName()), " cannot be combined with --detach");
+    }
+    var unused = settings(); // refuses wrong values before anything starts
+    OutputFiles.requireOwn(typed());
+  }
+
+  final UpOptions upOptions() {
+    return upOptions;
+  }
+
+  final ServiceOptions service() {
+    return service;
   }
 
   private int up(Registry registry) throws IOException, InterruptedException {
@@ -169,19 +201,7 @@ class UpCommand extends AgentCommand {
    * @param anotherOne whether a guest that keeps nothing gets a new machine if one has its name
    */
   final int onThisComputer(boolean anotherOne, Optional<Path> logs) throws InterruptedException {
-    refuse(
-        option ->
-            option.longestName().equals("--bridge")
-                || (option.longestName().equals("--address") && !isGiven("--switch"))
-                || (!isForHosts(option)
-                    && !LOCAL.contains(option.longestName())
-                    && !MachineOptions.belongsTo(ProtocolOptions.class, option)),
-        Program.named(" needs a list of hosts, which './vmft host init' begins"));
-    if (upOptions.detaches()) {
-      refuse(option -> LOCAL.contains(option.longestName()), " cannot be combined with --detach");
-    }
-    var unused = settings(); // refuses wrong values before anything starts
-    OutputFiles.requireOwn(typed());
+    checkForThisComputer();
     service.buildFor(
         options(), () -> ArchitectureFacts.of(LocalMachine.named(upOptions.name(options()))));
     LocalMachine machine = LocalMachine.named(upOptions.name(options()));

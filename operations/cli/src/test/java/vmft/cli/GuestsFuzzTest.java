@@ -33,11 +33,13 @@ import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.machine.VirtioSlots;
+import vmft.net.PortRange;
 import vmft.net.Publication;
 import vmft.packet.MacAddress;
 import vmft.playback.Moment;
 import vmft.run.MachineOffer;
 import vmft.run.RemoteDiskArgument;
+import vmft.service.Sysctls;
 import vmft.setup.GuestFolder;
 import vmft.setup.Guests;
 import vmft.setup.MemorySize;
@@ -78,6 +80,8 @@ final class GuestsFuzzTest implements FuzzTarget {
               RemoteDiskArgument::parse, "nbd://a:1/x,mode=separate,from=nbds://[::1]/y%20z"),
           new Syntax(MemorySize::parseMiB, "1G"),
           new Syntax(MacAddress::parse, "52:54:00:12:34:56"),
+          new Syntax(PortRange::expand, "127.0.0.1:2222-2224:22-24/udp"),
+          new Syntax(Sysctls::parse, "vm.swappiness=10"),
           new Syntax(Publication::parse, "127.0.0.1:2222:22/udp"),
           new Syntax(HostAndPort::parse, "[::1]:7000"),
           new Syntax(ArbiterGroup::parse, "t1=a:1,t2=b:2,t3=c:3"),

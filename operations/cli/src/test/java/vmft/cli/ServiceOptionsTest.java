@@ -40,6 +40,11 @@ class ServiceOptionsTest {
       image hello -- true                                 | the name hello is taken
       run shop --container ./none --profile tools         | --profile needs a Compose file
       run shop --file pom.xml --env-file missing.env      | cannot read missing.env
+      run shop --copy src:/s --sysctl swappiness -- true  | --sysctl: expected NAME=VALUE
+      run hello --publish 8000-8002:80                    | two rising ranges of the same length
+      config shop --package sl --volume /:1G -- true      | name a folder
+      config shop --package sl --kernel pom.xml -- true   | --kernel cannot be combined with a service
+      config --file missing.yaml                          | cannot read missing.yaml
       cp pom.xml other                                    | expected one NAME:PATH
       cp missing shop:/data                               | there is no file or folder missing
       cp shop:/data missing/data                          | there is no folder

@@ -115,6 +115,17 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
     return this;
   }
 
+  /** How the images of an application can still change this choice; empty if they cannot. */
+  public Optional<String> proviso(Application application) {
+    boolean isOpen =
+        (kind == Kind.DEFAULT || kind == Kind.PREFERRED)
+            && !application.services().stream()
+                .allMatch(it -> it.source() instanceof Service.Packages);
+    return Optional.of(
+            "%s if a service has no image for %s".formatted(processor.other(), processor))
+        .filter(it -> isOpen);
+  }
+
   /**
    * For the operator.
    *

@@ -30,9 +30,13 @@ public final class Names {
     return Sha256.of(text.getBytes(UTF_8)).substring(0, 32);
   }
 
+  static String withoutControls(String text) {
+    return text.replaceAll("[\\p{Cc}\\p{Cf}]", "?");
+  }
+
   /** A text from an image or a registry, fit for a terminal. */
   public static String printable(String text) {
-    String plain = text.replaceAll("[\\p{Cc}\\p{Cf}]", "?");
+    String plain = withoutControls(text);
     return plain.length() > MAX_SHOWN ? plain.substring(0, MAX_SHOWN) + "…" : plain;
   }
 }

@@ -22,6 +22,18 @@ class ArchitectureChoiceTest {
     Function<String, Optional<Processor>> named =
         key ->
             Stream.of(Processor.values()).filter(it -> facts.contains(key + "=" + it)).findFirst();
+    return ArchitectureChoice.of(
+        new ArchitectureChoice.Situation(
+            "shop",
+            named.apply("option"),
+            facts.contains("changes"),
+            named.apply("variable"),
+            named.apply("existing"),
+            Optional.of("b runs release 1.1").filter(it -> facts.contains("old-host"))),
+        application(new Service.Container("web", Path.of(""), named.apply("platform"), "here")));
+  }
+
+  private static Application application(Service.Source source) {
     Launch launch =
         new Launch(
             Optional.empty(),
@@ -32,18 +44,19 @@ class ArchitectureChoiceTest {
             Optional.empty(),
             false,
             false);
-    return ArchitectureChoice.of(
-        new ArchitectureChoice.Situation(
-            "shop",
-            named.apply("option"),
-            facts.contains("changes"),
-            named.apply("variable"),
-            named.apply("existing"),
-            Optional.of("b runs release 1.1").filter(it -> facts.contains("old-host"))),
-        Application.of(
-            new Service.Container("web", Path.of(""), named.apply("platform"), "here"),
-            launch,
-            List.of()));
+    return Application.of(source, launch, List.of());
+  }
+
+  @Test
+  void saysWhetherAnImageCanStillChangeIt() {
+    Application image = application(new Service.Container("web", Path.of(""), "here"));
+    assertThat(choose("nothing").proviso(image))
+        .contains("amd64 if a service has no image for riscv64");
+    assertThat(choose("variable=amd64").proviso(image))
+        .contains("riscv64 if a service has no image for amd64");
+    assertThat(choose("existing=riscv64").proviso(image)).isEmpty();
+    assertThat(choose("option=amd64").proviso(image)).isEmpty();
+    assertThat(choose("nothing").proviso(application(new Service.Packages(List.of())))).isEmpty();
   }
 
   @ParameterizedTest

@@ -36,8 +36,15 @@ public final class ComposeFile {
    *
    * @param files later ones change earlier ones. Paths start at the folder of the first
    * @param envFiles are read instead of {@code .env}
+   * @param namesVariables whether commands get {@code ${NAME}} instead of the value of a variable.
+   *     Such an application is only for showing
    */
-  public record Selection(List<Path> files, List<Path> envFiles, List<String> profiles) {}
+  public record Selection(
+      List<Path> files, List<Path> envFiles, List<String> profiles, boolean namesVariables) {
+    public Selection(List<Path> files, List<Path> envFiles, List<String> profiles) {
+      this(files, envFiles, profiles, false);
+    }
+  }
 
   private ComposeFile(Value top) {
     this.top = top;

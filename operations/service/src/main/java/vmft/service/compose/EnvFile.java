@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import vmft.core.TextFile;
 import vmft.core.VmftException;
 import vmft.service.Names;
 import vmft.service.Progress;

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import vmft.core.TextFile;
 import vmft.service.Processor;
 import vmft.service.Service;
 

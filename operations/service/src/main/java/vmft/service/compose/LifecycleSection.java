@@ -139,7 +139,7 @@ final class LifecycleSection {
     return test.checked(
         () ->
             new HealthCheck(
-                test.isText() ? List.of("CMD-SHELL", test.text()) : test.texts(),
+                test.command(it -> it.isText() ? List.of("CMD-SHELL", it.text()) : it.texts()),
                 check.get("interval").duration(Duration.ZERO),
                 check.get("timeout").duration(Duration.ZERO),
                 check.get("start_period").duration(Duration.ZERO),

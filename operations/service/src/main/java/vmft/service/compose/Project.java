@@ -36,7 +36,14 @@ final class Project {
     values.putAll(environment);
     variablesOf(selection.envFiles(), selection.files().get(0).resolveSibling(".env"), variables)
         .forEach(values::putIfAbsent);
-    Scope scope = new Scope(folder, variables, progress, new Refusals(), new HashSet<>());
+    Scope scope =
+        new Scope(
+            folder,
+            variables,
+            progress,
+            new Refusals(),
+            new HashSet<>(),
+            selection.namesVariables());
     List<Value> files = selection.files().stream().map(it -> Yaml.read(it, scope)).toList();
     values.putIfAbsent(
         NAME,

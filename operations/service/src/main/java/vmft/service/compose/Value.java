@@ -179,6 +179,12 @@ record Value(String line, String path, Content content, Scope scope) {
   }
 
   private String respelled(String number) {
+    if (number.matches("\\d{4}-.*")) {
+      note(
+          "WARNING: %s stays as it is written, but Docker may respell a date; put it in quotes",
+          path);
+      return number;
+    }
     String result = "";
     if (number.matches("0[0-7]{1,18}")) {
       result = Long.toString(Long.parseLong(number, 8));
@@ -186,7 +192,7 @@ record Value(String line, String path, Content content, Scope scope) {
       result = new BigDecimal(number).stripTrailingZeros().toPlainString();
     }
     if (!KEPT_NUMBER.matcher(result).matches()) {
-      throw refuse("Docker takes this for a number or date and may respell it; put it in quotes");
+      throw refuse("Docker takes this for a number and may respell it; put it in quotes");
     }
     note(
         "WARNING: as in Docker, %s is read as a number and respelled; to keep it, put it in quotes",
@@ -359,7 +365,21 @@ record Value(String line, String path, Content content, Scope scope) {
 
   /** A command: a list, or a line that is split as Compose does it. */
   List<String> words() {
-    return isText() ? checked(() -> Words.of(text())) : texts();
+    return command(it -> it.isText() ? checked(() -> Words.of(it.text())) : it.texts());
+  }
+
+  /** Reads a command, whose variables may be secrets; see {@link Scope#namesVariables}. */
+  List<String> command(Function<Value, List<String>> reader) {
+    List<String> words = reader.apply(this); // also refuses what is wrong only with the values
+    return scope.namesVariables() ? reader.apply(withNamesAsValues()) : words;
+  }
+
+  private Value withNamesAsValues() {
+    return new Value(
+        line,
+        path,
+        isList() ? new Items(list().stream().map(Value::withNamesAsValues).toList()) : content,
+        scope.in(scope.folder(), variables().namesAsValues()));
   }
 
   Duration duration(Duration otherwise) {
@@ -384,7 +404,9 @@ record Value(String line, String path, Content content, Scope scope) {
         isMissing()
             ? "nothing"
             : isText()
-                ? "a text"
+                ? ((Text) content).text.contains(":\u00a0")
+                    ? "a no-break space after a colon; type a blank there"
+                    : "a text"
                 : isList() ? "a list" : "'name: value'; put a text with ': ' in quotes";
     return refuse("expected %s, found %s", expected, found);
   }

@@ -9,6 +9,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import vmft.core.TypedText;
 import vmft.service.Progress;
 
 /**
@@ -30,7 +31,8 @@ record Variables(Function<String, Optional<String>> values, Consumer<String> uns
   static Variables of(Map<String, String> values, Progress progress) {
     Set<String> told = new HashSet<>();
     return new Variables(
-        name -> Optional.ofNullable(values.get(name)),
+        name ->
+            Optional.ofNullable(values.get(name)).map(it -> TypedText.requireVariable(name, it)),
         name -> {
           if (told.add(name)) {
             progress.note(
@@ -44,6 +46,12 @@ record Variables(Function<String, Optional<String>> values, Consumer<String> uns
   Variables or(Map<String, String> further) {
     return new Variables(
         name -> values.apply(name).or(() -> Optional.ofNullable(further.get(name))), unset);
+  }
+
+  /** The same variables. Each has its own name as its value, unless it is empty. */
+  Variables namesAsValues() {
+    return new Variables(
+        name -> values.apply(name).map(it -> it.isEmpty() ? it : "${" + name + "}"), unset);
   }
 
   /**

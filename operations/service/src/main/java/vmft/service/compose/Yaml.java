@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -21,6 +22,7 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.resolver.ScalarResolver;
 import org.snakeyaml.engine.v2.schema.FailsafeSchema;
+import vmft.core.TextFile;
 import vmft.core.VmftException;
 import vmft.service.Names;
 
@@ -30,6 +32,9 @@ final class Yaml {
   private static final int MAX_VALUES = 100_000;
 
   private static final int MAX_DEPTH = 30;
+
+  /** In the indentation, or after a key. */
+  private static final Pattern NO_BREAK_SPACE = Pattern.compile("[ -]*+([\\w.-]++:)?\\u00a0");
 
   private final Path file;
   private final Scope scope;
@@ -55,9 +60,11 @@ final class Yaml {
             .setMaxAliasesForCollections(MAX_VALUES)
             .build();
     Optional<Node> root;
+    String text = TextFile.read(file);
     try {
-      root = new Compose(settings).composeString(TextFile.read(file));
+      root = new Compose(settings).composeString(text);
     } catch (MarkedYamlEngineException e) { // its message quotes the file, which may have secrets
+      refuseNoBreakSpace(file, text);
       throw VmftException.badInput(
           "%s:%d: this is not valid YAML: %s",
           file,
@@ -78,6 +85,18 @@ final class Yaml {
                 VmftException.badInput(
                     "%s: expected a section 'services', found an empty file", file));
     return new Yaml(file, scope).value(top, "", top, 0);
+  }
+
+  /** Text from a web page has them, and the parser would blame another line. */
+  private static void refuseNoBreakSpace(Path file, String text) {
+    List<String> lines = text.lines().toList();
+    for (int i = 0; i < lines.size(); i++) {
+      if (NO_BREAK_SPACE.matcher(lines.get(i)).lookingAt()) {
+        throw VmftException.badInput(
+            "%s:%d: this is not valid YAML: expected a blank, found a no-break space; type the line's blanks again",
+            file, i + 1);
+      }
+    }
   }
 
   /** A password without quotes may look like an alias, a tag or an escape. */

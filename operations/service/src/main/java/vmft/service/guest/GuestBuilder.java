@@ -121,6 +121,10 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     return assemble(name, processor, application, images, translator, parts.runtime(), defaults);
   }
 
+  public static int usualMemoryMiB(Application application) {
+    return Math.min(2048, 256 + 256 * application.services().size());
+  }
+
   private static Layer layerOf(Path file) throws IOException {
     return new Layer("sha256:" + FileDigest.of(file), file);
   }
@@ -229,8 +233,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
       throws IOException {
     Properties ofRuntime = new Properties();
     ofRuntime.load(new StringReader(Files.readString(runtime.resolve(PROPERTIES))));
-    int memory =
-        defaults.memoryMiB().orElse(Math.min(2048, 256 + 256 * application.services().size()));
+    int memory = defaults.memoryMiB().orElse(usualMemoryMiB(application));
     Stream<String> ports =
         Stream.concat(
             application.ports().stream().map(Application.Port::publication),

@@ -167,7 +167,7 @@ final class ComposeFileTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"0x1F", "1e3", "1_000", "+1", "0.00001", "2024-01-31"})
+  @ValueSource(strings = {"0x1F", "1e3", "1_000", "+1", "0.00001"})
   void refusesUnquotedValueThatDockerWouldRespell(String value) {
     refusalOf(web("environment:\n  A: " + value))
         .contains(":5: services.web.environment.A: ")
@@ -179,6 +179,26 @@ final class ComposeFileTest {
   void respellsANumberAsDockerDoesAndWarns(String written, String meant) throws IOException {
     assertThat(environment("environment:\n  A: " + written)).containsExactly(entry("A", meant));
     assertThat(notes).singleElement().asString().contains("WARNING", "environment.A", "quotes");
+  }
+
+  @Test
+  void dateStaysAsItIsWrittenWithAWarning() throws IOException {
+    assertThat(environment("environment:\n  A: 2024-01-31"))
+        .containsExactly(entry("A", "2024-01-31"));
+    assertThat(notes).singleElement().asString().contains("WARNING", "environment.A", "quotes");
+  }
+
+  @Test
+  void noBreakSpaceAfterAKeyIsNamed() {
+    refusalOf("services:\n  web:\n    image:\u00a0./web\n    init: true")
+        .contains(":3: ", "no-break space");
+    refusalOf(web("environment:\n  A:\u00a0b")).contains("environment: ", "no-break space");
+  }
+
+  @Test
+  void syslogOfTheHostMeansThatOfTheContainer() throws IOException {
+    assertThat(service(web("volumes: [/dev/log:/dev/log]")).mounts()).isEmpty();
+    assertThat(notes).singleElement().asString().contains("a /dev/log of its own");
   }
 
   @Test

@@ -1,4 +1,4 @@
-package vmft.service.compose;
+package vmft.core;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -9,11 +9,9 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import vmft.core.FileProblem;
-import vmft.core.VmftException;
 
 /** Files that people type, whatever their editor has made of them. */
-final class TextFile {
+public final class TextFile {
   private static final int MAX_BYTES = 1 << 20;
 
   private TextFile() {}
@@ -23,7 +21,7 @@ final class TextFile {
    *
    * @throws VmftException if the file is missing, too large or no text
    */
-  static String read(Path file) {
+  public static String read(Path file) {
     byte[] bytes;
     try (InputStream content = Files.newInputStream(file)) {
       bytes = content.readNBytes(MAX_BYTES + 1);

@@ -1,0 +1,149 @@
+package vmft.cli;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.OptionSpec;
+import vmft.control.ThisHost;
+import vmft.host.records.Setting;
+import vmft.net.PortRange;
+import vmft.net.Publication;
+import vmft.service.Application;
+import vmft.service.ArchitectureChoice;
+import vmft.service.Outline;
+import vmft.service.guest.GuestBuilder;
+
+/** Reads the options of {@link UpCommand} with its code, and prints the result. */
+@Command(
+    name = "config",
+    description = {
+      "Show what vmft understands of a Compose file, or of the options of up.",
+      "",
+      "It takes the options of '${vmft} up', and fetches, builds and starts nothing. Values of"
+          + " variables stay hidden. With the name of a machine, it considers that machine's architecture."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  ${vmft} config --file compose.yaml",
+      "  ${vmft} config cache --container redis:8 --publish 6379:6379"
+    })
+final class ConfigCommand extends UpCommand {
+  private final List<String> lines = new ArrayList<>();
+
+  @Override
+  public Integer call() {
+    checkChangeOfArchitecture();
+    boolean local = ThisHost.list(options().tls()).isEmpty();
+    if (local) {
+      checkForThisComputer();
+    } else {
+      checkForList();
+    }
+    if (service().areGiven()) {
+      describeServices(local);
+    } else {
+      describeGuest(local);
+    }
+    lines.forEach(this::println);
+    return ExitStatus.OK.code();
+  }
+
+  private void describeServices(boolean local) {
+    String name = upOptions().name(options());
+    boolean isNamed = options().guest() != null || isGiven("--name");
+    service().check(options().guest() == null ? name : options().guest());
+    options().forgetGuest();
+    Application application = service().application(this::note);
+    ArchitectureFacts facts = facts(name);
+    if (isNamed) {
+      add("name", name);
+    } else {
+      facts = new ArchitectureFacts(Optional.empty(), facts.obstacle());
+    }
+    ArchitectureChoice choice = service().choose(name, options().wanted(), facts, application);
+    add(
+        "architecture",
+        choice.processor()
+            + ", "
+            + choice.reason()
+            + choice.proviso(application).map(it -> "; " + it).orElse(""));
+    ServiceGuest guest = ServiceGuest.of(application);
+    upOptions().adopt(guest, givenNetwork());
+    Map<Setting, String> settings = new TreeMap<>(order(local).request().given());
+    if (facts.existing().isEmpty()) {
+      settings.putIfAbsent(
+          Setting.MEMORY, Integer.toString(GuestBuilder.usualMemoryMiB(application)));
+      if (!isGiven("--disk")) {
+        settings.putIfAbsent(Setting.VOLUME, guest.volume().toString());
+      }
+    }
+    addMachine(settings);
+    lines.addAll(Outline.of(application));
+  }
+
+  private void describeGuest(boolean local) {
+    String name = upOptions().name(options());
+    add("name", name);
+    var existing = options().hasGuest() ? Optional.empty() : facts(name).existing();
+    if (existing.isPresent()) {
+      add("architecture", existing.get() + ", as before");
+    } else {
+      add("guest", options().hint()); // or says which guests there are
+      add("architecture", options().architecture() + ", as its guest is");
+    }
+    addMachine(order(local).request().given());
+  }
+
+  private ArchitectureFacts facts(String name) {
+    ListedMachines list = ListedMachines.ask(options().tls(), name);
+    list.failure()
+        .ifPresent(
+            it ->
+                note(
+                    "WARNING: the hosts may lead to another architecture, but do not answer: "
+                        + it));
+    return ArchitectureFacts.of(list, name);
+  }
+
+  /** Options that are no settings of the machine follow as they are typed. */
+  private void addMachine(Map<Setting, String> settings) {
+    Map<String, String> shown = new TreeMap<>();
+    for (OptionSpec option : typed().matchedOptions()) {
+      if (!ServiceOptions.isOne(option)
+          && !Set.of("--arch", "--name").contains(option.longestName())) {
+        shown.put(
+            option.longestName(),
+            option.arity().max() == 0
+                ? Setting.YES
+                : String.join(", ", option.originalStringValues()));
+      }
+    }
+    settings.forEach(
+        (setting, value) -> {
+          switch (setting) {
+            case GUEST -> {}
+            case MEMORY -> shown.put(setting.option(), value + " MiB");
+            case PUBLISH -> shown.put(setting.option(), ranges(value));
+            default -> shown.put(setting.option(), value);
+          }
+        });
+    shown.forEach((option, value) -> add(option.replaceFirst("^--", ""), value));
+  }
+
+  private static String ranges(String ports) {
+    return PortRange.of(Stream.of(ports.split(" ")).map(Publication::parse).toList()).stream()
+        .map(Object::toString)
+        .collect(Collectors.joining(", "));
+  }
+
+  private void add(String key, String value) {
+    lines.add(Outline.line(key, value));
+  }
+}
