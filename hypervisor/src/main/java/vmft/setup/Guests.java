@@ -68,7 +68,7 @@ public final class Guests {
     if (path.getNameCount() > 1) {
       throw VmftException.badInput("guest %s does not exist", guest);
     }
-    requireCompiled(guest);
+    requireCompiled(guest, GUESTS);
     List<String> names = guestNames();
     boolean isAmd64 = wanted == Architecture.AMD64;
     throw VmftException.badInput(
@@ -81,9 +81,9 @@ public final class Guests {
   }
 
   /** The launcher replaces the image of a guest that does not compile with the first error. */
-  private static void requireCompiled(String guest) {
+  static void requireCompiled(String guest, List<Path> folders) {
     String name = guest.replaceFirst("\\.elf$", "");
-    for (Path guests : GUESTS) {
+    for (Path guests : folders) {
       try {
         throw new VmftException(
             Failure.FAILED,

@@ -76,7 +76,7 @@ public final class LiveReplica extends Replica {
 
   private boolean hasTurned;
 
-  /** Whether the last turn has kept the guest from its first instruction. */
+  /** Whether the host has kept the guest from its first instruction in the last turn. */
   private boolean waitsToStart;
 
   /** When the last turn began, if the guest has run on since. */
@@ -282,7 +282,8 @@ public final class LiveReplica extends Replica {
   private boolean runIfAllowed(long now) {
     debugging.updateHold(now);
     boolean allowed = mayRun();
-    waitsToStart = !allowed && machine.count() == 0 && !debugging.holdsGuest();
+    waitsToStart =
+        !allowed && machine.count() == 0 && !ports.hostKeepsUp() && !debugging.holdsGuest();
     if (allowed && !protocol.isUpgrading() && durability.isCheckpointDue(now)) {
       checkpoint();
     }

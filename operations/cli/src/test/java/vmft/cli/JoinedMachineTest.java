@@ -134,11 +134,7 @@ class JoinedMachineTest {
     assertThat(Main.commandLineFor(story).setOut(new PrintWriter(out)).execute(story)).isZero();
     assertThat(out.toString())
         .containsSubsequence(
-            "has joined as a backup",
-            "2: protected",
-            "goes live at count",
-            "3: after",
-            "released after");
+            "has joined as a backup", "console", "goes live at count", "console", "released after");
   }
 
   /** gdb stands still, and the machine does not. */

@@ -32,6 +32,7 @@ import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
+import vmft.playback.GuestTimes;
 import vmft.playback.OfflineReplay;
 import vmft.playback.ReplayResult;
 import vmft.playback.StoredPast;
@@ -186,6 +187,8 @@ class StoreTest {
     assertThat(recover()).isEqualTo(recovered);
     try (StoredPast past = new StoredPast(files(), folder)) {
       assertThat(past.counts()).hasSizeGreaterThan(5).startsWith(0L);
+      assertThat(GuestTimes.ticksAt(past, past.counts().get(3)))
+          .isBetween(1L, GuestTimes.ticksAt(past, past.counts().get(5)));
       for (int start : List.of(0, 2, 5)) {
         try (OfflineReplay replay = past.replay(start)) {
           ReplayResult result = replay.run();

@@ -108,7 +108,7 @@ public final class RunningReplica implements AutoCloseable {
       return with(
           world.waitingFor(() -> wasProtected.get() || System.nanoTime() - end > 0),
           milestones.andThen(
-              it -> wasProtected.compareAndSet(false, it.kind() == Milestone.Kind.PROTECTED)));
+              it -> wasProtected.compareAndSet(false, it.facts().to() == ReplicaState.PRIMARY)));
     }
 
     /** The same replica with a store. */
@@ -201,7 +201,7 @@ public final class RunningReplica implements AutoCloseable {
   public static Optional<RunningReplica> electedWith(
       HostAndPort backup, Duration patience, Parts parts, Consumer<LogEntry> trace)
       throws IOException {
-    RunningReplica running = new RunningReplica(parts);
+    RunningReplica running = new RunningReplica(parts.waitingForBackup());
     running.open(
         parts,
         () -> {
