@@ -19,6 +19,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 
@@ -144,6 +146,15 @@ class ServicesTest {
       buckets=/proc/sys/net/netfilter/nf_conntrack_buckets
       echo 512 >$buckets; traceroute -n -m 1 -q 600 127.0.0.1 >/dev/null
       timeout 60 sh -c "while grep -qx 512 $buckets; do sleep 0.2; done" && echo grown
+      """;
+
+  private static final String DAEMONS =
+      """
+      echo 'zone "shop.test" { type primary }' >/etc/bind/named.conf.local; named -f -u bind
+      mkdir -p /root/.ssh; cd /root/.ssh; ssh-keygen -q -t ed25519 -N '' -f id_ed25519; cp id_ed25519.pub authorized_keys
+      /usr/sbin/sshd; echo terminal $(ssh -tt -o StrictHostKeyChecking=no -o ConnectionAttempts=60 127.0.0.1 tty)
+      echo greets as $(postconf -h myhostname)
+      echo settings $(cat /proc/sys/vm/overcommit_memory /proc/sys/vm/max_map_count)
       """;
 
   @TempDir private Path folder;
@@ -334,6 +345,23 @@ class ServicesTest {
   @Tag("campaign")
   void machineOfTheLastReleaseRunsOnAndKeepsItsDataThroughUpAndRollback() throws Exception {
     shell(IMAGE + "bash \"${0%/*}/demo/src/test/resources/upgrade-services.sh\" \"$0\"");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"amd64"})
+  @Tag("campaign")
+  void daemonsOfDebianGetSyslogTerminalsAndTheNameOfTheMachine(String architecture)
+      throws Exception {
+    Files.writeString(folder.resolve("daemons"), DAEMONS);
+    String line =
+        "run home --package openssh-server --package bind9 --package postfix --copy daemons:/daemons --arch %s -- sh /daemons";
+    try (UserCommand run = start(line.formatted(architecture).split(" ", -1))) {
+      assertThat(run.handle().onExit()).succeedsWithin(Duration.ofHours(1));
+      assertThat(run.out())
+          .as(run.err())
+          .containsPattern("named\\[\\d+]: /etc/bind/named.conf.local:1: ")
+          .contains("terminal /dev/pts/0", "greets as home.localdomain", "settings 1 1048576");
+    }
   }
 
   /** A service whose dependency has failed ends the run. */
