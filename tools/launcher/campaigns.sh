@@ -69,7 +69,7 @@ execute_campaign() (
     # shellcheck disable=SC2086  # split into words
     prepare_command ${BASH_REMATCH[1]} && ensure wirefilter ip || exit
   elif [[ $1 == tools/compare-gdb* ]]; then
-    prepare_command qemu && ensure qemu-system-riscv64 gdb-multiarch || exit
+    prepare_command qemu && ensure qemu-system-{riscv64,x86_64} gdb-multiarch || exit
   elif [[ $1 == './vmft test '* ]]; then
     CI=true eval "test_of_campaign ${1#./vmft test }"
     exit

@@ -29,7 +29,7 @@ why() {
     docker-registry) echo "Docker's registry: serves container images to tests" ;;
     nbdinfo) echo "libnbd tools: read and copy served disks" ;;
     nbdkit) echo "nbdkit: the disk server that tests and benchmarks compare with" ;;
-    qemu-system-riscv64) echo "QEMU: the reference for gdb sessions" ;;
+    qemu-system-*) echo "QEMU: the reference for gdb sessions" ;;
     qemu-io) echo "QEMU disk tools: exercise served disks" ;;
     fio) echo "fio: disk load with verification, and disk benchmarks" ;;
     wirefilter) echo "VDE wirefilter: delays the links between the hosts of tools/lab" ;;
@@ -68,6 +68,7 @@ packages_of() {
     xz) echo xz-utils ;;
     nbdinfo) echo libnbd-bin ;;
     qemu-system-riscv64) echo qemu-system-misc ;;
+    qemu-system-x86_64) echo qemu-system-x86 ;;
     qemu-io) echo qemu-utils ;;
     wirefilter) echo vde-wirefilter ;;
     ssh) echo openssh-client ;;

@@ -6,7 +6,7 @@
 DEBIAN_MODULES=(autofs4 cfg80211 configfs ip_tables nfnetlink rfkill x_tables)
 
 # Folders of the kernel's source code that concern a virtual machine.
-KERNEL_SOURCES=(arch/riscv block crypto drivers/{base,block,char,clocksource,irqchip,net/virtio_net.c,of,tty,virtio} fs include init io_uring
+KERNEL_SOURCES=(arch/{riscv,x86} block crypto drivers/{base,block,char,clocksource,irqchip,net/virtio_net.c,of,tty,virtio} fs include init io_uring
   ipc kernel lib mm net scripts/gdb security)
 
 # fetch_symbols GUEST
@@ -17,9 +17,11 @@ fetch_symbols() {
   # shellcheck source=/dev/null
   source "$LINUX/packages.sh"
   kernel=$(sed -n 's/^kernel-version=//p' "$guest/guest.properties")
+  IMAGE_ARCH=${kernel##*-}
+  choose_architecture
   folder=$(image_cache)/symbols/$kernel
   if [[ ! -e $folder ]]; then
-    ensure dpkg keyring riscv xz gdb-multiarch
+    ensure dpkg keyring "${IMAGE_ARCH/riscv64/riscv}" xz gdb-multiarch
     lock_images
     [[ -e $folder ]] || make_symbols "$guest" "$kernel" "$folder"
   fi
@@ -46,7 +48,7 @@ make_symbols() {
   APT_LOG=$(image_cache)/symbols.log
   work=$(mktemp -d "$(image_cache)/work.XXXXXX")
   remove_at_exit "$work"
-  printf "%s $version\n" "linux-image-$kernel-dbg" "linux-headers-$kernel" "linux-headers-${kernel%-*}-common" \
+  printf "%s $version\n" "linux-image-$kernel-dbg" "linux-headers-$kernel" "linux-headers-${kernel%%-[cra]*}-common" \
     "linux-source-$(cut -d . -f 1,2 <<<"$kernel")" >"$work/plan"
   prepare_apt
   say "downloading symbols and source code of Linux $kernel (1.2 GB, once)"
@@ -84,13 +86,14 @@ unpack_symbols() {
 
 # write_constants HEADERS FOLDER: values of macros, as the kernel's own build writes them for gdb.
 write_constants() {
-  local common headers include
-  common=$(echo "$1"/*-common) headers=$(ls -d "$1"/*-riscv64)
+  local common headers include arch=arch/riscv compiler=(riscv64-unknown-elf-gcc -march=rv64gc -mabi=lp64d -mcmodel=medany)
+  [[ $IMAGE_ARCH != amd64 ]] || arch=arch/x86 compiler=(x86_64-linux-gnu-gcc -mcmodel=kernel -fno-pic -mfentry -DCC_USING_FENTRY)
+  common=$(echo "$1"/*-common) headers=$(ls -d "$1"/*-"$IMAGE_ARCH")
   include=()
-  for part in arch/riscv/include arch/riscv/include/generated include arch/riscv/include{,/generated}/uapi include{,/generated}/uapi; do
+  for part in "$arch"/include{,/generated} include "$arch"/include{,/generated}/uapi include{,/generated}/uapi; do
     include+=(-I "$common/$part" -I "$headers/$part")
   done
-  riscv64-unknown-elf-gcc -E -P -x c -march=rv64gc -mabi=lp64d -mcmodel=medany -nostdinc -D__KERNEL__ -D__linux__ "${include[@]}" \
+  "${compiler[@]}" -E -P -x c -nostdinc -D__KERNEL__ -D__linux__ "${include[@]}" \
     -include linux/kconfig.h -include linux/compiler_types.h "$2/constants.py.in" | sed '1,/<!-- end-c-headers -->/d' >"$2/constants.py"
 }
 

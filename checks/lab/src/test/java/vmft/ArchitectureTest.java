@@ -288,17 +288,20 @@ final class ArchitectureTest {
               "vmft.riscv64..", "vmft.setup", "vmft.cli.qemu", "vmft.conformance", "vmft.fuzz..")
           .and()
           .haveNameNotMatching(
-              "vmft.(library.View|debug.(HartRegisters|GdbRegisters|Monitor|PageTable|Backtrace)"
+              "vmft.(library.View|debug.(RiscvRegisters|Monitor|PageTable|Backtrace)"
                   + "|inspect.Lockstep|lab.ConformanceCommand)(\\$.*)?")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("vmft.riscv64..");
 
   @ArchTest
-  static final ArchRule onlySetupAndFuzzersKnowAmd64 =
+  static final ArchRule onlySetupFuzzersAndRegistersKnowAmd64 =
       noClasses()
           .that()
           .resideOutsideOfPackages("vmft.amd64..", "vmft.setup", "vmft.fuzz..")
+          .and()
+          .haveNameNotMatching(
+              "vmft.(library.View|debug.(Amd64Registers|PageTable|Backtrace))(\\$.*)?")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("vmft.amd64..", "com.github.icedland..");
@@ -308,7 +311,7 @@ final class ArchitectureTest {
     Path sources = Path.of("../../hypervisor/src/main/java/vmft");
     try (Stream<Path> files = Files.walk(sources)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
-        if (!sources.relativize(file).toString().matches("(riscv64|api)/.*")) {
+        if (!sources.relativize(file).toString().matches("(riscv64|api)/.*|amd64/Amd64Hart.java")) {
           assertThat(Files.readString(file))
               .as("%s", file)
               .doesNotContainPattern("(?i)\\b(csr|sbi|plic|clint)");

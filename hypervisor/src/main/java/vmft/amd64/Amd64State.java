@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import vmft.api.Hart;
 import vmft.engine.CpuState;
 import vmft.engine.GuestMemory;
 
@@ -79,8 +80,18 @@ public record Amd64State(long count, long[] words) implements CpuState {
   }
 
   @Override
+  public Hart asHart(int number) {
+    return new Amd64Hart(number, this);
+  }
+
+  @Override
   public long physical(long address, GuestMemory memory) {
-    long entry = get(Reg.CR3);
+    return physical(address, get(Reg.CR3), memory);
+  }
+
+  /** The same for any page table. */
+  public static long physical(long address, long cr3, GuestMemory memory) {
+    long entry = cr3;
     for (int shift = PageEntry.ROOT_SHIFT;
         PageEntry.isCanonical(address);
         shift -= PageEntry.LEVEL_BITS) {

@@ -38,7 +38,7 @@ public interface Hart {
   /**
    * Reads an integer register.
    *
-   * @param number 0 to 31; 10 is {@code a0}
+   * @param number 0 to 31; 10 is {@code a0}. On amd64, 0 to 15 as in instructions; 4 is {@code rsp}
    * @return its value
    * @throws IndexOutOfBoundsException if there is no such register
    */
@@ -47,8 +47,8 @@ public interface Hart {
   /**
    * Reads a floating-point register.
    *
-   * @param number 0 to 31
-   * @return its raw bits
+   * @param number 0 to 31; on amd64, 0 to 15
+   * @return its raw bits; on amd64, the low half of that {@code xmm} register
    * @throws IndexOutOfBoundsException if there is no such register
    */
   long f(int number);
@@ -56,7 +56,9 @@ public interface Hart {
   /**
    * Reads a control and status register.
    *
-   * @param address as in the RISC-V specification; 0x300 is {@code mstatus}
+   * @param address as in the RISC-V specification; 0x300 is {@code mstatus}. On amd64, 0 and 2 to 4
+   *     are control registers, and {@code efer} and the bases of segments have the numbers of their
+   *     MSRs
    * @return its value; empty if the hart stores no such register, as for {@code time}
    */
   OptionalLong csr(int address);

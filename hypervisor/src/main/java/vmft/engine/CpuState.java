@@ -2,6 +2,7 @@ package vmft.engine;
 
 import java.util.List;
 import java.util.Map;
+import vmft.api.Hart;
 
 /** The architectural state of a stopped hart, as code that knows no architecture needs it. */
 public interface CpuState {
@@ -22,6 +23,9 @@ public interface CpuState {
    * sets no accessed bits.
    */
   long physical(long address, GuestMemory memory);
+
+  /** As the library shows it. */
+  Hart asHart(int number);
 
   /** The state as snapshots and edits hold it. The board reads it. */
   byte[] toBytes();

@@ -106,7 +106,10 @@ public final class Builder extends Setup<MachineBuilder> implements MachineBuild
     try {
       MachineConfig config =
           MachineConfig.DEFAULT
-              .withCpu(cpu)
+              .withCpu(
+                  Guests.architectureOf(folder.files()) == cpu.architecture()
+                      ? cpu
+                      : MachineConfig.Cpu.X86_64_V3)
               .withHarts(harts)
               .withMemoryMiB(
                   firstOf(memoryMiB, folder.memoryMiB(), MachineConfig.DEFAULT_MEMORY_MIB))

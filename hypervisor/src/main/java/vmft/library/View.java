@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
+import vmft.amd64.Amd64Hart;
 import vmft.api.Hart;
 import vmft.api.MachineView;
 import vmft.api.Memory;
@@ -13,8 +14,6 @@ import vmft.engine.CpuState;
 import vmft.engine.GuestClock;
 import vmft.machine.Machine;
 import vmft.riscv64.GuestAddresses;
-import vmft.riscv64.HartState;
-import vmft.riscv64.Registers;
 
 /** Shows a machine that another class runs. */
 public class View implements MachineView {
@@ -62,14 +61,12 @@ public class View implements MachineView {
   @Override
   public List<Hart> harts() {
     List<CpuState> states = machine().harts();
-    return IntStream.range(0, states.size())
-        .<Hart>mapToObj(i -> new Registers(i, HartState.of(states.get(i))))
-        .toList();
+    return IntStream.range(0, states.size()).mapToObj(i -> states.get(i).asHart(i)).toList();
   }
 
   @Override
   public Hart hart() {
-    return new Registers(machine().running(), HartState.of(machine().hart()));
+    return machine().hart().asHart(machine.running());
   }
 
   @Override
@@ -79,6 +76,12 @@ public class View implements MachineView {
 
   @Override
   public OptionalLong translate(Hart hart, long address) {
+    if (hart instanceof Amd64Hart own) {
+      long physical = own.state().physical(address, machine().memory());
+      return machine.memory().contains(physical, 1)
+          ? OptionalLong.of(physical)
+          : OptionalLong.empty();
+    }
     long physical = GuestAddresses.physical(address, hart, machine().memory());
     return physical == 0 ? OptionalLong.empty() : OptionalLong.of(physical);
   }

@@ -612,6 +612,11 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     engine.stopAt(stops);
   }
 
+  /** See {@link CpuEngine#longestBlock}. */
+  public long longestBlock() {
+    return engine.longestBlock();
+  }
+
   /** See {@link CpuEngine#takeWatched}. */
   public Watchpoint takeWatched() {
     return engine.takeWatched();

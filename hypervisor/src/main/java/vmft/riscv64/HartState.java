@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import vmft.api.Hart;
 import vmft.device.StateWriter;
 import vmft.engine.CpuState;
 import vmft.engine.GuestMemory;
@@ -75,6 +76,11 @@ public record HartState(
       return hart;
     }
     throw new UnsupportedOperationException("registers: expected a riscv64 machine, found another");
+  }
+
+  @Override
+  public Hart asHart(int number) {
+    return new Registers(number, this);
   }
 
   @Override

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,6 +42,19 @@ class VirtualMachineTest {
       assertThat(vm.exitCode()).isEmpty();
       assertThat(vm.runUntilOff(SECOND)).isZero();
       assertThat(vm.runUntil("done", Duration.ZERO)).startsWith(" 2\n");
+      assertThat(vm.time().toMillis()).isEqualTo(100);
+    }
+  }
+
+  @Test
+  @EnabledOnOs(architectures = "amd64")
+  void kernelChoosesAmd64() {
+    try (VirtualMachine vm = guest("hello-amd64").start()) {
+      assertThat(vm.runUntil("tick 2", SECOND)).startsWith("hello: a guest on x86-64");
+      assertThat(vm.hart().mode()).isEqualTo(Hart.Mode.SUPERVISOR);
+      assertThat(vm.hart().csr(0xc000_0080)).hasValue(0xd00);
+      assertThat(vm.translate(vm.hart(), vm.hart().x(4))).hasValue(vm.hart().x(4));
+      assertThat(vm.runUntilOff(SECOND)).isZero();
       assertThat(vm.time().toMillis()).isEqualTo(100);
     }
   }

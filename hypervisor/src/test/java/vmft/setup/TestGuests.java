@@ -3,13 +3,14 @@ package vmft.setup;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import vmft.core.Term;
-import vmft.image.BadImageException;
+import vmft.core.VmftException;
+import vmft.image.GuestFiles;
 import vmft.image.GuestImage;
 import vmft.log.MachineIdentity;
+import vmft.machine.Architecture;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.riscv64.RiscvEngine;
-import vmft.riscv64.boot.RiscvImages;
 import vmft.riscv64.jit.JitEngine;
 import vmft.riscv64.unicorn.UnicornEngine;
 import vmft.trace.TraceHeader;
@@ -38,8 +39,8 @@ public final class TestGuests {
 
   public static GuestImage image(Path path) {
     try {
-      return RiscvImages.load(path, CONFIG.imageRange());
-    } catch (BadImageException e) {
+      return Guests.load(GuestFiles.of(path), config(path));
+    } catch (VmftException e) {
       throw new AssertionError(e);
     }
   }
@@ -50,7 +51,14 @@ public final class TestGuests {
 
   public static Machine machine(Path path, RiscvEngine.Factory engine) {
     int harts = path.getFileName().toString().startsWith("harts") ? 4 : 1;
-    return new Machine(CONFIG.withHarts(harts), image(path), engine);
+    return config(path).architecture() == Architecture.AMD64
+        ? Engine.JIT.machine(config(path), image(path), null)
+        : new Machine(CONFIG.withHarts(harts), image(path), engine);
+  }
+
+  private static MachineConfig config(Path image) {
+    return CONFIG.withCpu(
+        image.toString().endsWith("-amd64.elf") ? MachineConfig.Cpu.X86_64_V3 : CONFIG.cpu());
   }
 
   public static TraceHeader header(Path image, Machine machine) {
@@ -58,7 +66,7 @@ public final class TestGuests {
         new MachineIdentity(
             new Term("test", 1),
             image(image).sha256(),
-            CONFIG.canonicalText(),
+            config(image).canonicalText(),
             machine.engineIdentity(),
             1_700_000_000_000_000_000L);
     return new TraceHeader(

@@ -14,8 +14,9 @@ import picocli.CommandLine.Unmatched;
 import vmft.cli.qemu.AddedOptions;
 import vmft.cli.qemu.QemuTranslation;
 import vmft.core.Program;
+import vmft.machine.Architecture;
 
-/** Runs a guest as {@code qemu-system-riscv64} would, so that other projects' Makefiles work. */
+/** Runs a guest as QEMU would, so that other projects' Makefiles work. */
 @Command(
     name = "qemu",
     description = {
@@ -29,6 +30,9 @@ import vmft.core.Program;
           + " virtio-mmio.force-legacy, -serial, -chardev stdio, file and null, -mon, -nographic,"
           + " -semihosting, -semihosting-config, -pidfile, -rtc and -icount. Refuses options and properties that"
           + " would describe another machine. Prints the equivalent ${vmft} run command.",
+      "",
+      "tools/qemu-system-x86_64 adds --arch=amd64. It takes -M microvm with -kernel, and answers"
+          + " the options of a PC with the nearest ones that work.",
       "",
       "-gdb tcp::PORT, -s and -S let gdb debug the guest. Ctrl-A C opens the monitor.",
       "",
@@ -51,11 +55,19 @@ final class QemuCommand implements Callable<Integer> {
               name "virtio-rng-device", bus virtio-bus\
               """);
 
+  private static final Map<String, String> AMD64_CHOICES =
+      Map.of(
+          "-machine",
+          "Supported machines are:\nmicrovm              microvm (i386)",
+          "-cpu",
+          "max");
+
   @Unmatched private List<String> arguments = new ArrayList<>();
   @Spec private CommandSpec spec;
 
   @Override
   public Integer call() {
+    boolean isAmd64 = arguments.remove("--arch=amd64");
     PrintWriter out = spec.commandLine().getOut();
     if (arguments.stream().anyMatch(argument -> argument.matches("-h|--?help"))) {
       spec.commandLine().usage(out);
@@ -70,7 +82,7 @@ final class QemuCommand implements Callable<Integer> {
       String option =
           arguments.get(i - 1).replaceFirst("^--", "-").replaceFirst("^-M$", "-machine");
       if (arguments.get(i).matches("help|\\?") && CHOICES.containsKey(option)) {
-        out.println(CHOICES.get(option));
+        out.println((isAmd64 ? AMD64_CHOICES : CHOICES).getOrDefault(option, CHOICES.get(option)));
         return ExitStatus.OK.code();
       }
     }
@@ -78,17 +90,13 @@ final class QemuCommand implements Callable<Integer> {
     Consumer<String> notes = line -> err.println("vmft: " + line);
     List<String> run =
         AddedOptions.apply(
-            new QemuTranslation(notes).of(arguments),
+            new QemuTranslation(isAmd64 ? Architecture.AMD64 : Architecture.RISCV64, notes)
+                .of(arguments),
             System.getenv().getOrDefault(AddedOptions.VARIABLE, ""));
     notes.accept(
         Program.NAME
             + " "
-            + run.stream().map(QemuCommand::quoted).collect(Collectors.joining(" ")));
+            + run.stream().map(QemuTranslation::quoted).collect(Collectors.joining(" ")));
     return Main.commandLineFor(run.get(0)).setErr(err).execute(run.toArray(String[]::new));
-  }
-
-  /** The word as a user has to type it in a shell. */
-  static String quoted(String word) {
-    return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 }

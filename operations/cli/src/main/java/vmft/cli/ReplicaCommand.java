@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
+import vmft.cli.qemu.QemuTranslation;
 import vmft.machine.Machine;
 import vmft.nbd.NbdUri;
 import vmft.run.MachineOffer.Services;
@@ -68,7 +69,9 @@ abstract class ReplicaCommand extends Subcommand {
   /** A new backup needs them too. */
   private String connectionOptions() {
     Path certificates = typed().matchedOptionValue("--certs", null);
-    return (certificates == null ? "" : " --certs " + QemuCommand.quoted(certificates.toString()))
+    return (certificates == null
+            ? ""
+            : " --certs " + QemuTranslation.quoted(certificates.toString()))
         + (isGiven("--insecure") ? " --insecure" : "");
   }
 

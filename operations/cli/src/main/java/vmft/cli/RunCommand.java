@@ -19,7 +19,6 @@ import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Program;
 import vmft.core.VmftException;
-import vmft.debug.Debugger;
 import vmft.debug.MachineDebugger;
 import vmft.disk.FileDiskLink;
 import vmft.event.EventSink;
@@ -263,9 +262,6 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     PreparedMachine machine = with.prepared();
     MachineIdentity self = machine.self();
     // Whatever else can fail comes before an old trace is replaced.
-    if (gdb != null) {
-      Debugger.requireSupported(machine.machine());
-    }
     debugger = gdb == null ? null : new MachineDebugger(gdb, stopped, with.events()::note);
     traceLock = OutputFiles.lockTrace(tracePath());
     Consumer<LogEntry> log = with.tracing().begin(self, Role.UNPROTECTED, machine.guestFiles());

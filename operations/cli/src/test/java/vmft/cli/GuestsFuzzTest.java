@@ -30,6 +30,7 @@ import vmft.image.ElfFile;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
 import vmft.log.MachineIdentity;
+import vmft.machine.Architecture;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.machine.VirtioSlots;
@@ -170,7 +171,9 @@ final class GuestsFuzzTest implements FuzzTarget {
       case 3 ->
           accepts(
               VmftException.class,
-              () -> new QemuTranslation(note -> {}).of(List.of(steps.text().split(" ", -1))));
+              () ->
+                  new QemuTranslation(Architecture.RISCV64, note -> {})
+                      .of(List.of(steps.text().split(" ", -1))));
       case 4 -> {
         Files.write(folder.resolve("hosts"), steps.bytes());
         accepts(TlsException.class, () -> Hosts.read(folder).ifPresent(ArbiterGroup::of));

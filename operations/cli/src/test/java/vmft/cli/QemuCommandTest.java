@@ -21,12 +21,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import vmft.cli.qemu.AddedOptions;
 import vmft.cli.qemu.QemuTranslation;
 import vmft.core.VmftException;
+import vmft.machine.Architecture;
 
 class QemuCommandTest {
   private final List<String> notes = new ArrayList<>();
 
   private List<String> translate(String options) {
-    return new QemuTranslation(notes::add).of(List.of(options.split(" ")));
+    return new QemuTranslation(Architecture.RISCV64, notes::add).of(List.of(options.split(" ")));
   }
 
   @Test
@@ -99,7 +100,7 @@ class QemuCommandTest {
 
   @Test
   void argumentsOfTheKernelMayContainAnything() {
-    QemuTranslation translation = new QemuTranslation(notes::add);
+    QemuTranslation translation = new QemuTranslation(Architecture.RISCV64, notes::add);
     assertThat(translation.of(List.of("-kernel", "Image", "-append", "-x a=b,c=d")))
         .contains("--append=-x a=b,c=d");
   }
@@ -277,5 +278,37 @@ class QemuCommandTest {
   void formatsOtherThanRawAreRefused() {
     assertThatThrownBy(() -> translate("-drive file=a.qcow2,format=qcow2"))
         .hasMessageContaining("qemu-img convert");
+  }
+
+  private List<String> onAmd64(String options) {
+    return new QemuTranslation(Architecture.AMD64, notes::add).of(List.of(options.split(" ")));
+  }
+
+  @Test
+  void microvmTakesTheOptionsOfKernelDevelopers() {
+    assertThat(
+            onAmd64(
+                "-M microvm,x-option-roms=off,pit=off,pic=off,rtc=off -enable-kvm -cpu host -m 512m -smp 2 -kernel bzImage"
+                    + " -append console=ttyS0 -nodefaults -no-user-config -nographic -serial stdio -s -S"
+                    + " -drive id=test,file=test.img,format=raw,if=none -device virtio-blk-device,drive=test"))
+        .contains("--arch=amd64", "--kernel=bzImage", "--append=console=ttyS0 reboot=acpi")
+        .contains("--smp=2", "--gdb=1234", "--stopped", "--disk=test.img,mode=rw")
+        .noneMatch(it -> it.startsWith("--bios"));
+    assertThat(notes).anyMatch(it -> it.startsWith("KVM is not used"));
+  }
+
+  @Test
+  void pcIsRefusedWithTheNearestOptionsThatWork() {
+    String nearest =
+        "-M microvm -kernel bzImage -append root=/dev/vda -drive file=root.img,format=raw,if=none,id=disk0"
+            + " -device virtio-blk-device,drive=disk0 -netdev user,hostfwd=tcp::2222-:22,id=net1"
+            + " -device virtio-net-device,netdev=net1 -device virtio-rng-device";
+
+    assertThatThrownBy(
+            () ->
+                onAmd64(
+                    "-kernel bzImage -append root=/dev/sda -hda root.img -net nic,model=e1000 -net user,hostfwd=tcp::2222-:22 -device virtio-rng-pci"))
+        .hasMessageEndingWith(": " + nearest);
+    assertThat(onAmd64(nearest)).contains("--disk=root.img,mode=rw", "--publish=0.0.0.0:2222:22");
   }
 }

@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import vmft.amd64.Amd64Hart;
+import vmft.amd64.jit.isa.OpDecoder;
 import vmft.api.Hart;
 import vmft.api.MachineView;
 import vmft.riscv64.jit.isa.Instruction;
@@ -19,6 +21,8 @@ public record Backtrace(MachineView machine, Hart hart, NavigableMap<Long, Strin
   private static final int MAX_CALLERS = 32;
   private static final int RETURN_ADDRESS = 1;
   private static final int FRAME_POINTER = 8;
+  private static final int RBP = 5;
+  private static final int LONGEST_INSTRUCTION = 15;
 
   public static Backtrace of(MachineView machine, NavigableMap<Long, String> functions) {
     return new Backtrace(machine, machine.hart(), functions);
@@ -26,6 +30,13 @@ public record Backtrace(MachineView machine, Hart hart, NavigableMap<Long, Strin
 
   /** Whether the next instruction writes to memory. */
   public boolean writes() {
+    if (hart instanceof Amd64Hart) {
+      byte[] code = new byte[LONGEST_INSTRUCTION];
+      for (int i = 0; i < code.length; i++) {
+        code[i] = machine.memory().read(machine.translate(hart, hart.pc() + i).orElse(0), 1)[0];
+      }
+      return OpDecoder.writesMemory(code);
+    }
     long low = machine.translate(hart, hart.pc()).orElse(0);
     long high = machine.translate(hart, hart.pc() + 2).orElse(0);
     if (low == 0) {
@@ -45,6 +56,13 @@ public record Backtrace(MachineView machine, Hart hart, NavigableMap<Long, Strin
   public List<String> lines() {
     List<String> lines = new ArrayList<>();
     lines.add("in " + name(hart.pc()));
+    if (hart instanceof Amd64Hart) {
+      for (long frame = hart.x(RBP); isCode(read(frame + 8)) && lines.size() <= MAX_CALLERS; ) {
+        lines.add("called from " + name(read(frame + 8)));
+        frame = read(frame) > frame ? read(frame) : -16;
+      }
+      return lines;
+    }
     long frame = hart.x(FRAME_POINTER);
     long caller = read(frame - 8);
     long next = read(frame - 16);

@@ -6,7 +6,6 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import vmft.api.MachineView;
-import vmft.core.VmftException;
 import vmft.debug.BackwardSearch.Hit;
 import vmft.debug.Playhead.Step;
 import vmft.engine.DebugStops;
@@ -14,7 +13,6 @@ import vmft.engine.Watchpoint;
 import vmft.library.View;
 import vmft.log.Invariants;
 import vmft.log.LogEntry.Edit;
-import vmft.machine.Architecture;
 import vmft.machine.Machine;
 import vmft.machine.MachineCheckpoint;
 import vmft.playback.GuestTimes;
@@ -72,17 +70,7 @@ public final class Debugger implements AutoCloseable {
     this(new Timeline(starts, recording, memoryLimit), machine);
   }
 
-  /** Refuses a machine whose registers the debugger does not know. */
-  public static void requireSupported(Machine machine) {
-    if (machine.architecture() != Architecture.RISCV64) {
-      throw VmftException.badInput(
-          "gdb, bisect and --last-write work only with riscv64 machines, found one for %s; use gdb inside the guest",
-          machine.architecture());
-    }
-  }
-
   Debugger(History history, Machine copy) throws IOException {
-    requireSupported(copy);
     this.machine = copy;
     this.history = history;
     this.head = new Playhead(copy, history, () -> interrupted.getAsBoolean());

@@ -1,39 +1,38 @@
 package vmft.debug;
 
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import vmft.debug.HartRegisters.Feature;
-import vmft.debug.HartRegisters.Register;
-import vmft.debug.HartRegisters.Subject;
+import vmft.engine.CpuState;
 import vmft.log.LogEntry.Edit;
 import vmft.machine.Edits;
-import vmft.riscv64.HartState;
+import vmft.machine.Machine;
 
 /** Registers as gdb's packets have them, and the target description that gives gdb their names. */
-final class GdbRegisters {
-  static final String XML = describe();
+record GdbRegisters(Machine machine, int hart, CpuState state) {
+  static GdbRegisters of(Machine machine, int hart) {
+    return new GdbRegisters(machine, hart, machine.harts().get(hart));
+  }
 
-  private GdbRegisters() {}
+  private RegisterFile file() {
+    return RegisterFile.of(machine);
+  }
 
-  private static String describe() {
+  static String describe(RegisterFile file) {
     StringBuilder xml = new StringBuilder();
     xml.append("<?xml version=\"1.0\"?><!DOCTYPE target SYSTEM \"gdb-target.dtd\"><target>");
-    xml.append("<architecture>riscv:rv64</architecture>");
-    xml.append("<osabi>none</osabi>"); // else gdb steps over traps instead of into them
-    for (Feature feature : Feature.values()) {
-      xml.append(
-          "<feature name=\"org.gnu.gdb.riscv.%s\">"
-              .formatted(feature.name().toLowerCase(Locale.ROOT)));
-      if (feature == Feature.FPU) {
-        xml.append("<union id=\"riscv_double\"><field name=\"float\" type=\"ieee_single\"/>");
-        xml.append("<field name=\"double\" type=\"ieee_double\"/></union>");
-      }
-      for (int number = 0; number < HartRegisters.ALL.size(); number++) {
-        Register each = HartRegisters.ALL.get(number);
-        if (each.feature() == feature) {
+    xml.append(file.architecture());
+    for (String feature :
+        file.all().stream().map(RegisterFile.Description::feature).distinct().toList()) {
+      xml.append("<feature name=\"%s\">".formatted(feature)).append(file.types(feature));
+      for (int number = 0; number < file.all().size(); number++) {
+        RegisterFile.Description each = file.all().get(number);
+        if (each.feature().equals(feature)) {
           xml.append(
               "<reg name=\"%s\" bitsize=\"%d\" type=\"%s\" regnum=\"%d\"/>"
                   .formatted(each.name(), each.bits(), each.type(), number));
@@ -45,20 +44,44 @@ final class GdbRegisters {
   }
 
   /** Integer registers and the pc, as packet {@code g} has them. */
-  static String general(Subject hart) {
-    return IntStream.range(0, HartRegisters.GENERAL)
-        .mapToObj(number -> one(number, hart))
-        .collect(Collectors.joining());
+  String general() {
+    return IntStream.rangeClosed(0, file().pc()).mapToObj(this::one).collect(Collectors.joining());
   }
 
   /** One register; empty if there is none with this number. */
-  static String one(long number, Subject hart) {
-    if (number < 0 || number >= HartRegisters.ALL.size()) {
-      return "";
-    }
-    Register register = HartRegisters.ALL.get((int) number);
-    long value = Long.reverseBytes(register.value().applyAsLong(hart));
-    return HexFormat.of().toHexDigits(value).substring(0, register.bits() / 4);
+  String one(long number) {
+    return number < 0 || number >= file().all().size()
+        ? ""
+        : HexFormat.of().formatHex(file().read((int) number, machine, hart, state));
+  }
+
+  /** The low 64 bits of a register. */
+  OptionalLong named(String name) {
+    return IntStream.range(0, file().all().size())
+        .filter(
+            number ->
+                file().all().get(number).name().equals(name)
+                    || (name.equals("pc") && number == file().pc()))
+        .mapToLong(number -> toLong(file().read(number, machine, hart, state)))
+        .findFirst();
+  }
+
+  static long toLong(byte[] value) {
+    return ByteBuffer.wrap(Arrays.copyOf(value, Long.BYTES))
+        .order(ByteOrder.LITTLE_ENDIAN)
+        .getLong();
+  }
+
+  /** So many bits of these words, the lowest first. */
+  static byte[] toBytes(int bits, long... words) {
+    ByteBuffer bytes =
+        ByteBuffer.allocate(words.length * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    bytes.asLongBuffer().put(words);
+    return Arrays.copyOf(bytes.array(), bits / Byte.SIZE);
+  }
+
+  List<Edit> jumpTo(long pc) throws RefusedChange {
+    return edits(file().pc(), HexFormat.of().formatHex(toBytes(Long.SIZE, pc)));
   }
 
   /**
@@ -67,24 +90,22 @@ final class GdbRegisters {
    * @param hex values of the register {@code first} and the next ones
    * @throws IllegalArgumentException if there are no such registers
    */
-  static List<Edit> edits(long first, String hex, Subject hart) throws RefusedChange {
-    HartState state = HartState.of(hart.machine().harts().get(hart.hart().number()));
+  List<Edit> edits(long first, String hex) throws RefusedChange {
+    CpuState edited = machine.harts().get(hart);
     boolean changed = false;
     long number = first;
     for (int at = 0; at < hex.length(); number++) {
-      String old = one(number, hart);
+      String old = one(number);
       if (old.isEmpty() || at + old.length() > hex.length()) {
         throw new IllegalArgumentException("no such register");
       }
       String next = hex.substring(at, at + old.length());
       if (!next.equalsIgnoreCase(old)) {
-        long value =
-            Long.reverseBytes(HexFormat.fromHexDigitsToLong(next)) >>> 64 - 4 * next.length();
-        state = HartRegisters.ALL.get((int) number).setter().with(state, value);
+        edited = file().write((int) number, edited, HexFormat.of().parseHex(next));
         changed = true;
       }
       at += old.length();
     }
-    return changed ? List.of(Edits.ofHart(hart.hart().number(), state)) : List.of();
+    return changed ? List.of(Edits.ofHart(hart, edited)) : List.of();
   }
 }

@@ -16,9 +16,9 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import vmft.debug.Debugger.Reason;
 import vmft.debug.Debugger.Stop;
-import vmft.debug.HartRegisters.Subject;
 import vmft.engine.AddressRange;
 import vmft.log.LogEntry.Edit;
+import vmft.machine.Architecture;
 import vmft.machine.Machine;
 import vmft.playback.Moment;
 
@@ -128,9 +128,9 @@ public final class GdbServer {
   private String answer(char command, String rest) throws IOException, RefusedChange {
     return switch (command) {
       case '?' -> stopped(SIGTRAP, machine.running(), "");
-      case 'g' -> GdbRegisters.general(subject());
-      case 'p' -> GdbRegisters.one(number(rest), subject());
-      case 'G' -> change(GdbRegisters.edits(0, rest, subject()));
+      case 'g' -> registers().general();
+      case 'p' -> registers().one(number(rest));
+      case 'G' -> change(registers().edits(0, rest));
       case 'P' -> writeRegister(split(rest, "=", 2));
       case 'm' -> read(split(rest, ",", 2));
       case 'M', 'X' -> write(command == 'X', split(rest, "[,:]", 3));
@@ -171,8 +171,8 @@ public final class GdbServer {
     return machine.harts().size();
   }
 
-  private Subject subject() {
-    return Subject.of(machine, shown);
+  private GdbRegisters registers() {
+    return GdbRegisters.of(machine, shown);
   }
 
   private String select(String rest) {
@@ -229,8 +229,7 @@ public final class GdbServer {
   private String moveFrom(boolean steps, String address) throws IOException, RefusedChange {
     int hart = moved == ANY ? shown : moved;
     if (!address.isEmpty()) {
-      String pc = HexFormat.of().toHexDigits(Long.reverseBytes(number(address)));
-      change(GdbRegisters.edits(HartRegisters.GENERAL - 1, pc, Subject.of(machine, hart)));
+      change(GdbRegisters.of(machine, hart).jumpTo(number(address)));
     }
     return forwards(steps ? hart : ANY, any -> true);
   }
@@ -250,20 +249,34 @@ public final class GdbServer {
         stepping == ANY
             ? debugger.resume(stops.stops(true), going)
             : debugger.step(stepping, stops.stops(true), going);
+    if (stop.reason() == Reason.WATCHPOINT && isAmd64()) {
+      debugger.step();
+    }
     int first = IntStream.range(0, harts()).filter(going).findFirst().orElseThrow();
     return report(going.test(stop.hart()) ? stop : new Stop(stop.reason(), first, null), SIGTRAP);
   }
 
   private String back(String rest) throws IOException {
     return switch (rest) {
-      case "s" ->
-          report(debugger.stepBack(moved == ANY ? shown : moved, stops.stops(false)), SIGTRAP);
+      case "s" -> reportBack(debugger.stepBack(moved == ANY ? shown : moved, stops.stops(false)));
       case "c" ->
           destination == null
-              ? report(debugger.resumeBack(stops.stops(false)), SIGTRAP)
+              ? reportBack(debugger.resumeBack(stops.stops(false)))
               : goToDestination();
       default -> UNKNOWN;
     };
+  }
+
+  private String reportBack(Stop stop) throws IOException {
+    if (stop.reason() == Reason.WATCHPOINT && isAmd64()) {
+      debugger.stepBack();
+    }
+    return report(stop, SIGTRAP);
+  }
+
+  /** There, gdb expects a watchpoint to stop after the access, in the direction of the movement. */
+  private boolean isAmd64() {
+    return machine.architecture() == Architecture.AMD64;
   }
 
   private String goToDestination() throws IOException {
@@ -289,7 +302,7 @@ public final class GdbServer {
       case END_OF_RECORDING -> stopped(SIGTRAP, stop.hart(), "replaylog:end;");
       case WATCHPOINT -> stopped(SIGTRAP, stop.hart(), stops.reason(stop.watched()));
       case INTERRUPTED -> stopped(SIGINT, stop.hart(), "");
-      case BREAKPOINT -> stopped(SIGTRAP, stop.hart(), "");
+      case BREAKPOINT -> stopped(SIGTRAP, stop.hart(), isAmd64() ? "swbreak:;" : "");
       case STEPPED -> stopped(arrived, stop.hart(), "");
     };
   }
@@ -336,7 +349,7 @@ public final class GdbServer {
   }
 
   private String writeRegister(String[] arguments) throws IOException, RefusedChange {
-    return change(GdbRegisters.edits(number(arguments[0]), arguments[1], subject()));
+    return change(registers().edits(number(arguments[0]), arguments[1]));
   }
 
   private String change(List<Edit> edits) throws IOException, RefusedChange {
@@ -355,8 +368,9 @@ public final class GdbServer {
       case "Supported" ->
           String.format(
               "PacketSize=%x;qXfer:features:read+;vContSupported+;QStartNoAckMode+;ReverseStep+;"
-                  + "ReverseContinue+",
-              GdbPackets.MAX_BYTES);
+                  + "ReverseContinue+%s",
+              GdbPackets.MAX_BYTES,
+              isAmd64() ? ";swbreak+" : ""); // or gdb would take the pc back by one byte
       case "Xfer" -> describe(value);
       case "StartNoAckMode" -> OK;
       case "Attached" -> "1";
@@ -381,12 +395,12 @@ public final class GdbServer {
   }
 
   /** A part of the target description. */
-  private static String describe(String arguments) {
+  private String describe(String arguments) {
     String[] parts = arguments.split("[:,]", -1);
     if (parts.length != 5 || !parts[0].equals("features") || !parts[2].equals("target.xml")) {
       return "E00";
     }
-    String xml = GdbRegisters.XML;
+    String xml = GdbRegisters.describe(RegisterFile.of(machine));
     long from = Math.min(xml.length(), number(parts[3]));
     long length = Math.min(number(parts[4]), GdbPackets.MAX_BYTES / 2);
     if (from < 0 || length < 0) {

@@ -7,8 +7,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import vmft.debug.HartRegisters.Register;
-import vmft.debug.HartRegisters.Subject;
+import vmft.debug.RiscvRegisters.Register;
+import vmft.debug.RiscvRegisters.Subject;
 import vmft.machine.Architecture;
 import vmft.machine.Machine;
 import vmft.playback.Moment;
@@ -68,8 +68,9 @@ final class Monitor {
               .mapToObj(it -> registers(machine, it))
               .collect(Collectors.joining());
       case "info mem" ->
-          machine.architecture() != Architecture.RISCV64
-              ? "info mem needs a riscv64 machine\n"
+          machine.architecture() == Architecture.AMD64
+              ? PageTable.listAmd64(
+                  GdbRegisters.of(machine, hart).named("cr3").orElseThrow(), machine.memory())
               : PageTable.list(
                   HartState.of(machine.harts().get(hart)).csrs().get(GuestAddresses.SATP),
                   machine.memory());
@@ -99,15 +100,15 @@ final class Monitor {
       return text.toString();
     }
     Subject subject = Subject.of(machine, hart);
-    for (Register each : HartRegisters.ALL) {
+    for (Register each : RiscvRegisters.ALL) {
       boolean special =
-          each.name().equals("pc") || each.feature().compareTo(HartRegisters.Feature.FPU) > 0;
+          each.name().equals("pc") || each.feature().compareTo(RiscvRegisters.Feature.FPU) > 0;
       if (special && !each.name().startsWith("pmp")) {
         text.append(" %-8s %016x\n".formatted(each.name(), each.value().applyAsLong(subject)));
       }
     }
-    for (int i = 0; i < HartRegisters.GENERAL - 1; i++) {
-      String name = "x%d/%s".formatted(i, HartRegisters.ALL.get(i).name());
+    for (int i = 0; i < RiscvRegisters.GENERAL - 1; i++) {
+      String name = "x%d/%s".formatted(i, RiscvRegisters.ALL.get(i).name());
       text.append(" %-8s %016x".formatted(name, subject.hart().x(i)))
           .append(i % 4 == 3 ? "\n" : "");
     }
@@ -163,15 +164,8 @@ final class Monitor {
   }
 
   private static OptionalLong address(String text, Machine machine, int hart) {
-    if (text.startsWith("$") && machine.architecture() != Architecture.RISCV64) {
-      String value = machine.harts().get(hart).listing().get(text.substring(1));
-      return value == null ? OptionalLong.empty() : address("0x" + value, machine, hart);
-    }
     if (text.startsWith("$")) {
-      return HartRegisters.ALL.stream()
-          .filter(it -> it.name().equals(text.substring(1)))
-          .mapToLong(it -> it.value().applyAsLong(Subject.of(machine, hart)))
-          .findFirst();
+      return GdbRegisters.of(machine, hart).named(text.substring(1));
     }
     try {
       return OptionalLong.of(

@@ -2,6 +2,7 @@ package vmft.debug;
 
 import java.util.ArrayList;
 import java.util.List;
+import vmft.amd64.PageEntry;
 import vmft.engine.GuestMemory;
 
 /** Lists what a page table maps, as QEMU's {@code info mem} does. */
@@ -46,6 +47,41 @@ final class PageTable {
       text.append('\n');
     }
     return text.append(table.isFull() ? "The rest is left out.\n" : "").toString();
+  }
+
+  /** QEMU lists only virtual addresses there, and whether users may access them, read and write. */
+  static String listAmd64(long cr3, GuestMemory memory) {
+    PageTable table = new PageTable(memory, 4);
+    table.walkAmd64(cr3, 0, PageEntry.ROOT_SHIFT, PageEntry.USER | PageEntry.WRITABLE);
+    StringBuilder text = new StringBuilder();
+    for (Run run : table.runs) {
+      text.append(
+          "%016x-%016x %016x %cr%c\n"
+              .formatted(
+                  run.virtual,
+                  run.virtual + run.bytes,
+                  run.bytes,
+                  (run.attributes & PageEntry.USER) != 0 ? 'u' : '-',
+                  (run.attributes & PageEntry.WRITABLE) != 0 ? 'w' : '-'));
+    }
+    return text.append(table.isFull() ? "The rest is left out.\n" : "").toString();
+  }
+
+  /**
+   * @param rights that all entries on the way have given
+   */
+  private void walkAmd64(long above, long start, int shift, int rights) {
+    tables++;
+    long table = PageEntry.target(above);
+    for (int i = 0; i < ENTRIES && memory.contains(table + 8L * i, 8) && !isFull(); i++) {
+      long entry = memory.getLong(table + 8L * i);
+      long virtual = (start | (long) i << shift) << 16 >> 16;
+      if ((entry & PageEntry.PRESENT) != 0 && PageEntry.isLeaf(entry, shift)) {
+        add(new Run(virtual, virtual, 1L << shift, rights & (int) entry));
+      } else if ((entry & PageEntry.PRESENT) != 0) {
+        walkAmd64(entry, virtual, shift - PageEntry.LEVEL_BITS, rights & (int) entry);
+      }
+    }
   }
 
   private boolean isFull() {

@@ -1,7 +1,5 @@
 package vmft.debug;
 
-import static vmft.riscv64.RiscvEngine.LONGEST_BLOCK;
-
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -123,9 +121,9 @@ final class Playhead {
   Position lastRunOf(int hart, Position end) throws IOException {
     Position found = null;
     stopAt(DebugStops.NONE);
-    while (running && machine.count() < end.count() - LONGEST_BLOCK) {
+    while (running && machine.count() < end.count() - machine.longestBlock()) {
       long before = machine.count();
-      turn(end.count() - LONGEST_BLOCK);
+      turn(end.count() - machine.longestBlock());
       found = machine.count() > before && machine.ranLast() == hart ? position() : found;
     }
     Step step;
@@ -212,9 +210,9 @@ final class Playhead {
       returnTo(start);
     }
     long distance = target.count() - machine.count();
-    while (distance > LONGEST_BLOCK && running) {
-      boolean far = distance > LONGEST_BLOCK * APPROACH;
-      run(DebugStops.NONE, target.count() - (far ? distance / APPROACH : LONGEST_BLOCK));
+    while (distance > machine.longestBlock() && running) {
+      boolean far = distance > machine.longestBlock() * APPROACH;
+      run(DebugStops.NONE, target.count() - (far ? distance / APPROACH : machine.longestBlock()));
       if (replay.starved() && interrupted.getAsBoolean()) {
         return false;
       }

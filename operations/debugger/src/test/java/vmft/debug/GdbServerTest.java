@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.inspect.Recordings;
 import vmft.replay.DigestSchedule;
@@ -23,6 +24,32 @@ import vmft.trace.TraceReader;
 @Tag("slow")
 class GdbServerTest {
   @TempDir private Path folder;
+
+  /** gdb expects a watchpoint of amd64 to stop after the access. */
+  @Test
+  @EnabledOnOs(architectures = "amd64")
+  void gdbKnowsTheRegistersAndWatchpointsOfAmd64() throws Exception {
+    String output =
+        look(
+            "hello-amd64",
+            "break *print_all",
+            "continue",
+            "print $eflags",
+            "print/x {$ftag, $fctrl, $mxcsr, $cr3 != 0, $ymm15.v8_int32[7]}",
+            "set var $first = $pc",
+            "delete",
+            "awatch -l *(long *) ($sp - 8)",
+            "continue",
+            "print $pc - $first",
+            "reverse-continue",
+            "print $pc - $first",
+            "monitor info mem",
+            "detach");
+    assertThat(output)
+        .containsSubsequence("Breakpoint 1, ", "$1 = [ ", "$2 = {0xffff, 0x37f, 0x1f80, 0x1, 0x0}")
+        .containsPattern("\\$3 = [12]\n")
+        .contains("$4 = 0", "0000000000000000-0000000100000000 0000000100000000 -rw");
+  }
 
   @Test
   void gdbMovesForwardsAndBackwards() throws Exception {

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import vmft.inspect.Recordings;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.StateDigested;
+import vmft.machine.Architecture;
 import vmft.replay.DigestSchedule;
-import vmft.riscv64.HartState;
 import vmft.setup.TestGuests;
 import vmft.trace.TraceReader;
 
@@ -35,7 +35,13 @@ class RandomCommandsTest {
   private static final Path RECORDINGS = Path.of("target/random-commands");
   private static final DigestSchedule DIGESTS = DigestSchedule.every(200_000);
   private static final List<String> GUESTS =
-      List.of("hello", "privileged-paging", "privileged-traps", "torture-short");
+      List.of(
+          "hello",
+          "privileged-paging",
+          "privileged-traps",
+          "torture-short",
+          "hello-amd64",
+          "privileged-amd64");
 
   private static final int REGISTERS = 96;
   private static final String BREAKPOINT = "T05thread:01;";
@@ -124,8 +130,7 @@ class RandomCommandsTest {
           change(breakpoints.contains(address) ? "z" : "Z", List.of(address), List.of());
         }
         case 2 -> {
-          long address =
-              HartState.of(debugger.machine().hart()).x()[2] + 8L * random.nextInt(-16, 16);
+          long address = stack() + 8L * random.nextInt(-16, 16);
           int kind = random.nextInt(2, 5);
           String range = "%d,%x,%x".formatted(kind, address, 1 << random.nextInt(4));
           change("Z", List.of(), List.of(range));
@@ -140,6 +145,32 @@ class RandomCommandsTest {
         case 6 -> backAndThere();
         case 7, 8, 9 -> move("bs");
         default -> move("vCont;s:1;c");
+      }
+    }
+
+    private boolean isAmd64() {
+      return debugger.machine().architecture() == Architecture.AMD64;
+    }
+
+    private long stack() {
+      return debugger.view().hart().x(isAmd64() ? 4 : 2);
+    }
+
+    /** On amd64, a watchpoint stops behind the access, so no movement has to pass one. */
+    private void thereAndBackOnAmd64(String there, String back) throws IOException {
+      int sign = there.equals("bc") ? -1 : 1;
+      Position start = debugger.position();
+      boolean stopsAtStart = breakpoints.contains(debugger.machine().hart().pc());
+      String reason = move(there);
+      Position stop = debugger.position();
+      if (reason.contains("swbreak")) {
+        assertThat(breakpoints).as("%s", history).contains(debugger.machine().hart().pc());
+        move(back);
+        assertThat(sign * debugger.position().compareTo(start)).as("%s", history).isNotPositive();
+        assertThat(debugger.position().equals(start) || !stopsAtStart).as("%s", history).isTrue();
+      } else if (reason.contains("watch")) {
+        assertThat(move(back)).as("%s", history).contains("watch");
+        assertThat(debugger.position().count()).as("%s", history).isEqualTo(stop.count() - sign);
       }
     }
 
@@ -171,6 +202,10 @@ class RandomCommandsTest {
 
     /** Continues, and finds the way back. Between the two stops, there is no other one. */
     private void thereAndBack() throws IOException {
+      if (isAmd64()) {
+        thereAndBackOnAmd64("vCont;c", "bc");
+        return;
+      }
       Position start = debugger.position();
       boolean stopsAtStart = breakpoints.contains(debugger.machine().hart().pc());
       boolean passes = lastMove.startsWith("vCont") && lastMove.contains("watch");
@@ -193,6 +228,10 @@ class RandomCommandsTest {
     }
 
     private void backAndThere() throws IOException {
+      if (isAmd64()) {
+        thereAndBackOnAmd64("bc", "vCont;c");
+        return;
+      }
       Position start = debugger.position();
       boolean stopsAtStart = breakpoints.contains(debugger.machine().hart().pc());
       boolean passes = lastMove.startsWith("b") && lastMove.contains("watch");
@@ -230,7 +269,7 @@ class RandomCommandsTest {
       for (int i = 0; i < REGISTERS; i++) {
         state.put("p" + i, gdb.ask("p%x".formatted(i)));
       }
-      long stack = HartState.of(debugger.machine().hart()).x()[2];
+      long stack = stack();
       state.put("stack", gdb.ask("m%x,40".formatted(stack)));
       // At the end of the log the machine has also taken the last events, such as an interrupt.
       Map<String, String> before =

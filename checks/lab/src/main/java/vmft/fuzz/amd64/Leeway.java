@@ -90,10 +90,10 @@ final class Leeway {
         yield (selected & ~Bits.ALL_COMPONENTS | (int) before.get(Reg.RDX)) != 0
             || faults && selected != Bits.ALL_COMPONENTS;
       }
-      // After 66, Skylake forgets fs or gs here if another segment's prefix follows.
+      // After 66, Skylake obeys the prefixes of segments here that 64-bit mode ignores.
       case Mnemonic.MOVBE ->
           MemorySize.getSize(instruction.getMemorySize()) == Long.BYTES
-              && instruction.getSegmentPrefix() >= Register.FS;
+              && instruction.getSegmentPrefix() != Register.NONE;
       // It computes before it stores, so either may fault first.
       case Mnemonic.VCVTPS2PH -> machine.vector() == Fault.PAGE && real.vector() == Fault.SIMD;
       // Either operand may fault first.

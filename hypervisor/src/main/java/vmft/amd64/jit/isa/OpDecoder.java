@@ -5,6 +5,8 @@ import com.github.icedland.iced.x86.dec.CodeReader;
 import com.github.icedland.iced.x86.dec.Decoder;
 import com.github.icedland.iced.x86.dec.DecoderError;
 import com.github.icedland.iced.x86.info.InstructionInfoFactory;
+import com.github.icedland.iced.x86.info.OpAccess;
+import com.github.icedland.iced.x86.info.UsedMemory;
 import java.util.Arrays;
 import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.memory.Ram;
@@ -36,6 +38,17 @@ public final class OpDecoder {
 
   public OpDecoder(Ram ram) {
     this.ram = ram;
+  }
+
+  /** Whether the first instruction of these bytes may write to memory, also to the stack. */
+  public static boolean writesMemory(byte[] code) {
+    Instruction instruction = new Decoder(64, code).decode();
+    for (UsedMemory used : new InstructionInfoFactory().getInfo(instruction).getUsedMemory()) {
+      if (used.getAccess() >= OpAccess.WRITE && used.getAccess() <= OpAccess.READ_COND_WRITE) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** The instruction at an address in RAM; null if it continues in the next page. */

@@ -1,5 +1,6 @@
 package vmft.cli.qemu;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -15,6 +16,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import vmft.core.Program;
 import vmft.core.VmftException;
 import vmft.image.GuestFiles;
@@ -52,6 +54,7 @@ public final class QemuTranslation {
   private static final Set<String> MORE =
       Set.of(JitEngine.FULL_ISA.substring(RiscvEngine.RV64GC.length() + 1).split("_"));
 
+  private final Architecture architecture;
   private final Consumer<String> notes;
   private final List<String> run = new ArrayList<>(List.of("run", "--interactive"));
   private final Map<String, QemuValue> drives = new LinkedHashMap<>();
@@ -74,7 +77,8 @@ public final class QemuTranslation {
   /**
    * @param notes receives a line for each option that has no effect but might matter
    */
-  public QemuTranslation(Consumer<String> notes) {
+  public QemuTranslation(Architecture architecture, Consumer<String> notes) {
+    this.architecture = architecture;
     this.notes = notes;
   }
 
@@ -82,6 +86,13 @@ public final class QemuTranslation {
    * @throws VmftException if the machine would not be the one that the options describe
    */
   public List<String> of(List<String> arguments) {
+    if (isAmd64() && !Microvm.nearest(arguments).equals(arguments)) {
+      throw VmftException.badInput(
+          "the machine is a microvm, without PCI or IDE; the nearest options are: %s",
+          Microvm.nearest(arguments).stream()
+              .map(QemuTranslation::quoted)
+              .collect(Collectors.joining(" ")));
+    }
     for (Iterator<String> left = arguments.iterator(); left.hasNext(); ) {
       String word = left.next();
       String option = word.startsWith("--") ? word.substring(1) : word;
@@ -109,22 +120,42 @@ public final class QemuTranslation {
     if (kernel != null && console.passesKernelName() && GuestFiles.NO_BIOS.equals(bios)) {
       append = kernel.replaceAll("[^ -~]", "?") + (append == null ? "" : " " + append);
     }
+    if (isAmd64() && append != null && !append.contains("reboot=acpi")) {
+      append = append.replaceFirst("(?= -- )|$", " reboot=acpi");
+      notes.accept("-append: Linux gets reboot=acpi, because the machine has no BIOS");
+    }
     if (append != null) {
       run.add("--append=" + append);
     }
     if (kernel != null) {
-      if (Guests.architectureOf(GuestFiles.of(Path.of(kernel))) != Architecture.RISCV64) {
+      if (Guests.architectureOf(GuestFiles.of(Path.of(kernel))) != architecture
+          && Files.exists(Path.of(kernel))) {
         throw VmftException.badInput(
-            Program.named("%s is not for qemu-system-riscv64; start it with ./vmft run"), kernel);
+            Program.named("%s is not for qemu-system-%s; start it with ./vmft run"),
+            kernel,
+            isAmd64() ? "x86_64" : "riscv64");
       }
       run.add("--kernel=" + kernel);
-      run.add("--entry=lowest");
+      run.add(isAmd64() ? "--arch=amd64" : "--entry=lowest");
+    } else if (isAmd64()) {
+      throw VmftException.badInput("the machine has no BIOS to boot a disk; add -kernel bzImage");
     }
     run.add("--memory=" + memory);
-    run.add("--bios=" + bios);
+    if (!isAmd64() || !bios.equals(GuestFiles.DEFAULT_BIOS)) {
+      run.add("--bios=" + bios);
+    }
     List<Kind> used = slots.subList(0, 1 + lastDevice());
     run.add("--virtio=" + new VirtioSlots(used, legacy).text());
     return run;
+  }
+
+  private boolean isAmd64() {
+    return architecture == Architecture.AMD64;
+  }
+
+  /** The word as a user has to type it in a shell. */
+  public static String quoted(String word) {
+    return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 
   private int lastDevice() {
@@ -139,6 +170,7 @@ public final class QemuTranslation {
   private boolean translate(String option) {
     switch (option) {
       case "-nographic", "-nodefaults", "-no-user-config" -> {}
+      case "-enable-kvm" -> accelerator("kvm");
       case "-no-reboot" -> run.add("--no-reboot");
       case "-semihosting" -> console.semihosting();
       case "-snapshot" -> snapshot = true;
@@ -165,11 +197,11 @@ public final class QemuTranslation {
     switch (option) {
       case "-machine", "-M" -> machine(new QemuValue(option, text, "type"));
       case "-cpu" -> cpu(new QemuValue(option, text, "model"));
-      case "-accel" ->
-          new QemuValue(option, text, "accel")
-              .allow("accel", "tcg")
-              .ignore("thread", "tb-size")
-              .finish();
+      case "-accel" -> {
+        QemuValue value = new QemuValue(option, text, "accel");
+        value.takeAll("accel").forEach(this::accelerator);
+        value.ignore("thread", "tb-size").finish();
+      }
       case "-m" -> {
         QemuValue value = new QemuValue(option, text, "size");
         memory = value.takeNeeded("size");
@@ -223,8 +255,24 @@ public final class QemuTranslation {
     }
   }
 
+  private void accelerator(String name) {
+    if (isAmd64() && name.matches("kvm(:tcg)?")) {
+      notes.accept("KVM is not used, because vmft's own engine records the guest");
+    } else if (!name.equals("tcg")) {
+      throw QemuValue.unsupported("accel=" + name);
+    }
+  }
+
   private void machine(QemuValue value) {
-    value.allow("type", "virt").allow("accel", "tcg").allow("aia", "none").allow("aclint", "off");
+    value.takeAll("accel").forEach(this::accelerator);
+    if (isAmd64()) {
+      value.allow("type", "microvm").allow("acpi", "on", "auto").allow("isa-serial", "on");
+      value.allow("pit", "off", "auto").allow("pic", "off", "auto").allow("pcie", "off", "auto");
+      value.allow("usb", "off");
+      value.ignore("rtc", "ioapic2", "x-option-roms", "auto-kernel-cmdline", "graphics").finish();
+      return;
+    }
+    value.allow("type", "virt").allow("aia", "none").allow("aclint", "off");
     value.allow("usb", "off").ignore("graphics");
     String tree = value.take("dumpdtb");
     if (tree != null) {
@@ -235,6 +283,11 @@ public final class QemuTranslation {
 
   /** A machine with fewer extensions has none, since they can be left out only together. */
   private void cpu(QemuValue value) {
+    if (isAmd64()) {
+      value.ignore("model").finish();
+      notes.accept("-cpu " + value + ": the processor is always x86-64-v3");
+      return;
+    }
     value.allow("model", "rv64", "max");
     boolean with = false;
     boolean without = false;

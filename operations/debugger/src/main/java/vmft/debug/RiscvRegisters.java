@@ -2,15 +2,17 @@ package vmft.debug;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.ToLongFunction;
 import vmft.api.Hart;
+import vmft.engine.CpuState;
 import vmft.library.View;
 import vmft.machine.Machine;
 import vmft.riscv64.HartState;
 import vmft.riscv64.RiscvBoard;
 
-/** The registers of a hart by the names and numbers that gdb knows. */
-final class HartRegisters {
+/** The registers of a riscv64 hart by the names and numbers that gdb knows. */
+final class RiscvRegisters implements RegisterFile {
   /** As gdb's target description calls them. */
   enum Feature {
     CPU,
@@ -72,11 +74,13 @@ final class HartRegisters {
   /** Integer registers and the pc come first, as in packet {@code g}. */
   static final int GENERAL = X_NAMES.length + 1;
 
-  static final List<Register> ALL = new HartRegisters().registers;
+  static final RiscvRegisters FILE = new RiscvRegisters();
+  static final List<Register> ALL = FILE.registers;
 
   private final List<Register> registers = new ArrayList<>();
+  private final List<Description> descriptions = new ArrayList<>();
 
-  private HartRegisters() {
+  private RiscvRegisters() {
     for (int i = 0; i < X_NAMES.length; i++) {
       int number = i;
       String type = i == 1 ? "code_ptr" : i >= 2 && i <= 4 ? "data_ptr" : "int";
@@ -118,6 +122,41 @@ final class HartRegisters {
     addSupervisor();
     addMachine();
     addCounters();
+  }
+
+  @Override
+  public String architecture() {
+    // With an operating system, gdb steps over traps instead of into them.
+    return "<architecture>riscv:rv64</architecture><osabi>none</osabi>";
+  }
+
+  @Override
+  public String types(String feature) {
+    return feature.endsWith("fpu")
+        ? "<union id=\"riscv_double\"><field name=\"float\" type=\"ieee_single\"/><field name=\"double\" type=\"ieee_double\"/></union>"
+        : "";
+  }
+
+  @Override
+  public List<Description> all() {
+    return descriptions;
+  }
+
+  @Override
+  public int pc() {
+    return GENERAL - 1;
+  }
+
+  @Override
+  public byte[] read(int number, Machine machine, int hart, CpuState state) {
+    Register register = registers.get(number);
+    return GdbRegisters.toBytes(
+        register.bits, register.value.applyAsLong(new Subject(machine, state.asHart(hart))));
+  }
+
+  @Override
+  public CpuState write(int number, CpuState state, byte[] value) throws RefusedChange {
+    return registers.get(number).setter.with(HartState.of(state), GdbRegisters.toLong(value));
   }
 
   private void addSupervisor() {
@@ -173,6 +212,9 @@ final class HartRegisters {
       ToLongFunction<Subject> value,
       Setter setter) {
     registers.add(new Register(feature, name, bits, type, value, setter));
+    descriptions.add(
+        new Description(
+            "org.gnu.gdb.riscv." + feature.name().toLowerCase(Locale.ROOT), name, bits, type));
   }
 
   private void partOfFcsr(String name, int address, int mask, int shift) {
