@@ -301,7 +301,7 @@ final class ArchitectureTest {
           .resideOutsideOfPackages("vmft.amd64..", "vmft.setup", "vmft.fuzz..")
           .and()
           .haveNameNotMatching(
-              "vmft.(library.View|debug.(Amd64Registers|PageTable|Backtrace))(\\$.*)?")
+              "vmft.(library.View|debug.(Amd64Registers|Tasks|PageTable|Backtrace))(\\$.*)?")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("vmft.amd64..", "com.github.icedland..");

@@ -51,7 +51,7 @@ import vmft.trace.TraceReader;
 public final class ReplayCommand extends Subcommand {
   private static final int MAX_JOBS = 1024;
   private static final Set<String> FOR_MACHINES =
-      Set.of("--gdb", "--to", "--at", "--last-write", "--console", "--json");
+      Set.of("--gdb", "--process", "--to", "--at", "--last-write", "--console", "--json");
 
   @Parameters(paramLabel = "TRACE|NAME", description = "Trace file, or name of a durable machine.")
   private Path file;
@@ -100,6 +100,13 @@ public final class ReplayCommand extends Subcommand {
   private Integer gdb;
 
   @Option(
+      names = "--process",
+      paramLabel = "NAME|ID",
+      description =
+          "With --gdb, look at this process of an amd64 Linux. gdb finds it at its crash or end, unless --to names a moment.")
+  private String process;
+
+  @Option(
       names = "--to",
       paramLabel = "COUNT|TIME",
       description =
@@ -142,6 +149,9 @@ public final class ReplayCommand extends Subcommand {
 
   @Override
   public Integer call() throws InterruptedException {
+    if (process != null && gdb == null) {
+      throw VmftException.badInput("--process needs --gdb, as in --gdb 1234 --process %s", process);
+    }
     boolean isName = !Files.exists(file) && Records.MACHINE_NAME.matcher(file.toString()).matches();
     Optional<Hosts> hosts = isName ? ThisHost.list(TlsOptions.usual()) : Optional.empty();
     if ((isName && LocalMachine.named(file.toString()).keepsHosts())
@@ -193,7 +203,7 @@ public final class ReplayCommand extends Subcommand {
     if (lastWrite != null) {
       debugger.explainLastWrite(lastWrite, to);
     } else {
-      debugger.serveGdb(gdb, to);
+      debugger.serveGdb(gdb, to, process);
     }
     return ExitStatus.OK.code();
   }

@@ -50,12 +50,13 @@ final class Amd64Registers implements RegisterFile {
 
   private record Access(Function<Amd64State, byte[]> value, Setter setter) {}
 
-  static final RegisterFile FILE = new Amd64Registers();
+  static final RegisterFile FILE = new Amd64Registers(false);
+  static final RegisterFile OF_PROCESS = new Amd64Registers(true);
 
   private final List<Description> descriptions = new ArrayList<>();
   private final List<Access> accesses = new ArrayList<>();
 
-  private Amd64Registers() {
+  private Amd64Registers(boolean ofProcess) {
     addCore();
     addX87();
     for (int i = 0; i < 16; i++) {
@@ -66,6 +67,10 @@ final class Amd64Registers implements RegisterFile {
     base(SEGMENTS, "gs_base", Reg.GS_BASE);
     for (int i = 0; i < 16; i++) {
       words(AVX, "ymm" + i + "h", 128, "uint128", Amd64State.VECTORS + 4 * i + 2);
+    }
+    if (ofProcess) { // without this register, gdb looks for no libraries
+      add(new Description("org.gnu.gdb.i386.linux", "orig_rax", 64, "int64"), state -> GdbRegisters.toBytes(64, -1), (state, value) -> state);
+      return;
     }
     base(SYSTEM, "k_gs_base", Reg.KERNEL_GS_BASE);
     for (Reg each : EnumSet.range(Reg.CR0, Reg.DR7)) {

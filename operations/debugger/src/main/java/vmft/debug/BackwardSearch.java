@@ -12,9 +12,18 @@ import vmft.machine.Machine;
 import vmft.machine.MachineCheckpoint;
 
 /** Finds the last stop before a position, by replaying from one checkpoint after the other. */
-record BackwardSearch(Playhead head, Machine machine, DebugStops until) {
+record BackwardSearch(Playhead head, Machine machine, DebugStops until, Applies applies) {
   /** Stops between two checkpoints that cost less than a second pass. */
   private static final int FEW = 1000;
+
+  /** Decides about a stop while the machine stands there. */
+  @FunctionalInterface
+  interface Applies {
+    /**
+     * @param watched null for a breakpoint
+     */
+    boolean to(int hart, Watchpoint watched);
+  }
 
   /**
    * @param at a breakpoint, or the point behind an access to watched memory
@@ -79,7 +88,8 @@ record BackwardSearch(Playhead head, Machine machine, DebugStops until) {
       head.run(until, end.count());
       last = behind(head.takeWatched(), end, last);
       if (head.position().isBefore(end)) {
-        if (until.breakpoints().contains(machine.hart().pc())) {
+        if (until.breakpoints().contains(machine.hart().pc())
+            && applies.to(machine.running(), null)) {
           last = new Hit(head.position(), machine.running(), null);
         }
         Playhead.Step step = head.step(until);
@@ -90,7 +100,9 @@ record BackwardSearch(Playhead head, Machine machine, DebugStops until) {
   }
 
   private Hit behind(Watchpoint watched, Position end, Hit otherwise) {
-    return watched != null && !end.isBefore(head.position())
+    return watched != null
+            && !end.isBefore(head.position())
+            && applies.to(machine.ranLast(), watched)
         ? new Hit(head.position(), machine.ranLast(), watched)
         : otherwise;
   }

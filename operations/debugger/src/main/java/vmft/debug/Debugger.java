@@ -307,12 +307,17 @@ public final class Debugger implements AutoCloseable {
 
   /** Goes back to the last point before the present one at which one of these stops applies. */
   public Stop resumeBack(DebugStops until) throws IOException {
+    return resumeBack(until, (hart, watched) -> true);
+  }
+
+  /** The same, but only for some of the stops. */
+  Stop resumeBack(DebugStops until, BackwardSearch.Applies applies) throws IOException {
     if (isAnnounced(false)
         && stepBack().reason() == Reason.STEPPED
-        && isAtBreakpoint(until, hart -> true)) {
+        && isAtBreakpoint(until, hart -> applies.to(hart, null))) {
       return arrive(stop(Reason.BREAKPOINT), false);
     }
-    BackwardSearch search = new BackwardSearch(head, machine, until);
+    BackwardSearch search = new BackwardSearch(head, machine, until, applies);
     Search within =
         (from, end) ->
             search.mayStopBefore(history.after(from.count())) ? search.lastHit(from, end) : null;

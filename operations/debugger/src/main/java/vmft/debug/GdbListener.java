@@ -9,6 +9,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import vmft.core.Daemon;
 
 /** Waits for gdb on this computer. One gdb at a time can look at a machine. */
@@ -148,11 +149,19 @@ public final class GdbListener implements AutoCloseable {
     }
 
     boolean serve(Opener opener, Consumer<String> problems, Consumer<GdbServer> started) {
+      return serve(opener, MachineInferior::new, problems, started);
+    }
+
+    boolean serve(
+        Opener opener,
+        Function<Debugger, Inferior> inferior,
+        Consumer<String> problems,
+        Consumer<GdbServer> started) {
       try {
         Debugger debugger = opener.open();
         stopWaiting();
         try {
-          GdbServer server = new GdbServer(debugger, packets, problems);
+          GdbServer server = new GdbServer(debugger, inferior.apply(debugger), packets, problems);
           started.accept(server);
           return server.serve();
         } finally {

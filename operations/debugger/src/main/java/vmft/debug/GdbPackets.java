@@ -130,6 +130,16 @@ final class GdbPackets {
     flush(sent);
   }
 
+  /** Binary data as a packet has it. */
+  static String escape(byte[] bytes) {
+    StringBuilder text = new StringBuilder();
+    for (byte each : bytes) {
+      boolean isSpecial = "#$}*".indexOf(each) >= 0;
+      text.append(isSpecial ? "}" : "").append((char) (each & 0xff ^ (isSpecial ? 0x20 : 0)));
+    }
+    return text.toString();
+  }
+
   private int next() throws IOException {
     int next = in.read();
     position += next < 0 ? 0 : 1;

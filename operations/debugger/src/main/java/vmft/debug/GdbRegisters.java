@@ -14,16 +14,12 @@ import vmft.machine.Edits;
 import vmft.machine.Machine;
 
 /** Registers as gdb's packets have them, and the target description that gives gdb their names. */
-record GdbRegisters(Machine machine, int hart, CpuState state) {
+record GdbRegisters(RegisterFile file, Machine machine, int hart, CpuState state) {
   static GdbRegisters of(Machine machine, int hart) {
-    return new GdbRegisters(machine, hart, machine.harts().get(hart));
+    return new GdbRegisters(RegisterFile.of(machine), machine, hart, machine.harts().get(hart));
   }
 
-  private RegisterFile file() {
-    return RegisterFile.of(machine);
-  }
-
-  static String describe(RegisterFile file) {
+  String describe() {
     StringBuilder xml = new StringBuilder();
     xml.append("<?xml version=\"1.0\"?><!DOCTYPE target SYSTEM \"gdb-target.dtd\"><target>");
     xml.append(file.architecture());
@@ -45,24 +41,24 @@ record GdbRegisters(Machine machine, int hart, CpuState state) {
 
   /** Integer registers and the pc, as packet {@code g} has them. */
   String general() {
-    return IntStream.rangeClosed(0, file().pc()).mapToObj(this::one).collect(Collectors.joining());
+    return IntStream.rangeClosed(0, file.pc()).mapToObj(this::one).collect(Collectors.joining());
   }
 
   /** One register; empty if there is none with this number. */
   String one(long number) {
-    return number < 0 || number >= file().all().size()
+    return number < 0 || number >= file.all().size()
         ? ""
-        : HexFormat.of().formatHex(file().read((int) number, machine, hart, state));
+        : HexFormat.of().formatHex(file.read((int) number, machine, hart, state));
   }
 
   /** The low 64 bits of a register. */
   OptionalLong named(String name) {
-    return IntStream.range(0, file().all().size())
+    return IntStream.range(0, file.all().size())
         .filter(
             number ->
-                file().all().get(number).name().equals(name)
-                    || (name.equals("pc") && number == file().pc()))
-        .mapToLong(number -> toLong(file().read(number, machine, hart, state)))
+                file.all().get(number).name().equals(name)
+                    || (name.equals("pc") && number == file.pc()))
+        .mapToLong(number -> toLong(file.read(number, machine, hart, state)))
         .findFirst();
   }
 
@@ -81,7 +77,7 @@ record GdbRegisters(Machine machine, int hart, CpuState state) {
   }
 
   List<Edit> jumpTo(long pc) throws RefusedChange {
-    return edits(file().pc(), HexFormat.of().formatHex(toBytes(Long.SIZE, pc)));
+    return edits(file.pc(), HexFormat.of().formatHex(toBytes(Long.SIZE, pc)));
   }
 
   /**
@@ -101,7 +97,7 @@ record GdbRegisters(Machine machine, int hart, CpuState state) {
       }
       String next = hex.substring(at, at + old.length());
       if (!next.equalsIgnoreCase(old)) {
-        edited = file().write((int) number, edited, HexFormat.of().parseHex(next));
+        edited = file.write((int) number, edited, HexFormat.of().parseHex(next));
         changed = true;
       }
       at += old.length();

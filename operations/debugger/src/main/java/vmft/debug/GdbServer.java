@@ -5,15 +5,16 @@ import static java.util.stream.Collectors.joining;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.BitSet;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
-import java.util.stream.IntStream;
 import vmft.debug.Debugger.Reason;
 import vmft.debug.Debugger.Stop;
 import vmft.engine.AddressRange;
@@ -34,13 +35,13 @@ public final class GdbServer {
   private static final int SIGTRAP = 5;
   private static final int SIGKILL = 9;
 
-  /** In place of a hart. */
-  private static final int ANY = -1;
+  private static final int ANY = Inferior.ANY;
 
   private static final String GOTO_HELP =
       "goto COUNT|TIME  let the next 'continue' go there, such as 2987485 or 1.5s\n";
 
   private final Debugger debugger;
+  private final Inferior inferior;
   private final Machine machine;
   private final GdbPackets packets;
   private final Consumer<String> notes;
@@ -62,13 +63,14 @@ public final class GdbServer {
   /**
    * @param notes receives a line if a change is refused
    */
-  GdbServer(Debugger debugger, GdbPackets packets, Consumer<String> notes) {
+  GdbServer(Debugger debugger, Inferior inferior, GdbPackets packets, Consumer<String> notes) {
     this.debugger = debugger;
+    this.inferior = inferior;
     this.machine = debugger.machine();
     this.packets = packets;
     this.notes = notes;
     debugger.interruptWhen(packets::interrupted);
-    shown = machine.running();
+    shown = inferior.running();
   }
 
   /**
@@ -102,7 +104,7 @@ public final class GdbServer {
       return Optional.empty();
     }
     try {
-      return Optional.of(monitor.answer(command, machine, shown));
+      return Optional.of(monitor.answer(command, machine, registers().hart()));
     } finally {
       busy.unlock();
     }
@@ -127,7 +129,7 @@ public final class GdbServer {
 
   private String answer(char command, String rest) throws IOException, RefusedChange {
     return switch (command) {
-      case '?' -> stopped(SIGTRAP, machine.running(), "");
+      case '?' -> stopped(inferior.fatalSignal().orElse(SIGTRAP), inferior.running(), "");
       case 'g' -> registers().general();
       case 'p' -> registers().one(number(rest));
       case 'G' -> change(registers().edits(0, rest));
@@ -167,12 +169,8 @@ public final class GdbServer {
 
   // ---- Threads ---------------------------------------------------------------------------------
 
-  private int harts() {
-    return machine.harts().size();
-  }
-
   private GdbRegisters registers() {
-    return GdbRegisters.of(machine, shown);
+    return inferior.registers(shown);
   }
 
   private String select(String rest) {
@@ -190,7 +188,7 @@ public final class GdbServer {
    */
   private int hart(String thread) {
     int number = Integer.parseInt(thread, 16);
-    if (number > harts()) {
+    if (number > 0 && !inferior.threads().contains(number - 1)) {
       throw new IllegalArgumentException("no such thread");
     }
     return number < 1 ? ANY : number - 1;
@@ -205,11 +203,14 @@ public final class GdbServer {
     if (rest.startsWith("Kill")) {
       return kill(OK);
     }
+    if (rest.startsWith("File:")) {
+      return inferior.file(rest.substring("File:".length()));
+    }
     if (!rest.startsWith("Cont;")) {
       return UNKNOWN;
     }
     int stepping = ANY;
-    BitSet going = new BitSet();
+    Set<Integer> going = new HashSet<>();
     for (String action : rest.substring("Cont;".length()).split(";", -1)) {
       if (!action.matches("[cCsS].*")) {
         return ERROR;
@@ -218,9 +219,9 @@ public final class GdbServer {
       if (stepping == ANY && action.matches("[sS].*")) {
         stepping = hart == ANY ? shown : hart;
       }
-      going.set(Math.max(0, hart), hart == ANY ? harts() : hart + 1);
+      going.add(hart);
     }
-    return forwards(stepping, going::get);
+    return forwards(stepping, it -> going.contains(ANY) || going.contains(it));
   }
 
   /**
@@ -229,7 +230,7 @@ public final class GdbServer {
   private String moveFrom(boolean steps, String address) throws IOException, RefusedChange {
     int hart = moved == ANY ? shown : moved;
     if (!address.isEmpty()) {
-      change(GdbRegisters.of(machine, hart).jumpTo(number(address)));
+      change(inferior.registers(hart).jumpTo(number(address)));
     }
     return forwards(steps ? hart : ANY, any -> true);
   }
@@ -245,36 +246,23 @@ public final class GdbServer {
     if (atEnd && debugger.isLive()) {
       return "W%02x".formatted(machine.exitCode() & 0xff);
     }
-    Stop stop =
-        stepping == ANY
-            ? debugger.resume(stops.stops(true), going)
-            : debugger.step(stepping, stops.stops(true), going);
-    if (stop.reason() == Reason.WATCHPOINT && isAmd64()) {
-      debugger.step();
-    }
-    int first = IntStream.range(0, harts()).filter(going).findFirst().orElseThrow();
+    Stop stop = inferior.forwards(stepping, stops.stops(true), going);
+    int first = inferior.threads().stream().filter(going::test).findFirst().orElse(stop.hart());
     return report(going.test(stop.hart()) ? stop : new Stop(stop.reason(), first, null), SIGTRAP);
   }
 
   private String back(String rest) throws IOException {
     return switch (rest) {
-      case "s" -> reportBack(debugger.stepBack(moved == ANY ? shown : moved, stops.stops(false)));
+      case "s" ->
+          report(inferior.backwards(moved == ANY ? shown : moved, stops.stops(false)), SIGTRAP);
       case "c" ->
           destination == null
-              ? reportBack(debugger.resumeBack(stops.stops(false)))
+              ? report(inferior.backwards(ANY, stops.stops(false)), SIGTRAP)
               : goToDestination();
       default -> UNKNOWN;
     };
   }
 
-  private String reportBack(Stop stop) throws IOException {
-    if (stop.reason() == Reason.WATCHPOINT && isAmd64()) {
-      debugger.stepBack();
-    }
-    return report(stop, SIGTRAP);
-  }
-
-  /** There, gdb expects a watchpoint to stop after the access, in the direction of the movement. */
   private boolean isAmd64() {
     return machine.architecture() == Architecture.AMD64;
   }
@@ -282,7 +270,7 @@ public final class GdbServer {
   private String goToDestination() throws IOException {
     Moment moment = destination;
     destination = null;
-    return report(debugger.goTo(moment), NO_SIGNAL);
+    return report(inferior.goTo(moment), NO_SIGNAL);
   }
 
   /**
@@ -299,7 +287,11 @@ public final class GdbServer {
     }
     return switch (stop.reason()) {
       case START_OF_RECORDING -> stopped(SIGTRAP, stop.hart(), "replaylog:begin;");
-      case END_OF_RECORDING -> stopped(SIGTRAP, stop.hart(), "replaylog:end;");
+      case END_OF_RECORDING ->
+          stopped(
+              inferior.fatalSignal().orElse(SIGTRAP),
+              stop.hart(),
+              inferior.fatalSignal().isPresent() ? "" : "replaylog:end;");
       case WATCHPOINT -> stopped(SIGTRAP, stop.hart(), stops.reason(stop.watched()));
       case INTERRUPTED -> stopped(SIGINT, stop.hart(), "");
       case BREAKPOINT -> stopped(SIGTRAP, stop.hart(), isAmd64() ? "swbreak:;" : "");
@@ -327,7 +319,7 @@ public final class GdbServer {
   }
 
   private GdbMemory memory() {
-    return physicalAddresses ? GdbMemory.physical(machine) : GdbMemory.of(machine, shown);
+    return physicalAddresses ? GdbMemory.physical(machine) : inferior.memory(shown);
   }
 
   /** As many bytes as there are; gdb asks for the others again. */
@@ -368,19 +360,22 @@ public final class GdbServer {
       case "Supported" ->
           String.format(
               "PacketSize=%x;qXfer:features:read+;vContSupported+;QStartNoAckMode+;ReverseStep+;"
-                  + "ReverseContinue+%s",
+                  + "ReverseContinue+%s%s",
               GdbPackets.MAX_BYTES,
+              inferior.objects().keySet().stream()
+                  .map(";qXfer:%s:read+"::formatted)
+                  .collect(joining()),
               isAmd64() ? ";swbreak+" : ""); // or gdb would take the pc back by one byte
       case "Xfer" -> describe(value);
       case "StartNoAckMode" -> OK;
       case "Attached" -> "1";
       case "C" -> String.format("QC%02x", shown + 1);
       case "fThreadInfo" ->
-          IntStream.rangeClosed(1, harts())
-              .mapToObj(number -> String.format("%02x", number))
+          inferior.threads().stream()
+              .map(number -> String.format("%02x", number + 1))
               .collect(joining(",", "m", ""));
       case "sThreadInfo" -> "l";
-      case "ThreadExtraInfo" -> hex("hart " + (number(value) - 1));
+      case "ThreadExtraInfo" -> hex(inferior.describe((int) number(value) - 1));
       case "Rcmd" -> monitor(new String(HexFormat.of().parseHex(value), UTF_8).strip());
       case "qemu.PhyMemMode" -> {
         physicalAddresses = value.isEmpty() ? physicalAddresses : value.equals("1");
@@ -394,20 +389,24 @@ public final class GdbServer {
     return HexFormat.of().formatHex(text.getBytes(UTF_8));
   }
 
-  /** A part of the target description. */
+  /** A part of the target description, or of another object. */
   private String describe(String arguments) {
     String[] parts = arguments.split("[:,]", -1);
-    if (parts.length != 5 || !parts[0].equals("features") || !parts[2].equals("target.xml")) {
+    byte[] object =
+        arguments.startsWith("features:read:target.xml:")
+            ? registers().describe().getBytes(UTF_8)
+            : inferior.objects().get(parts[0]);
+    if (parts.length != 5 || object == null) {
       return "E00";
     }
-    String xml = GdbRegisters.describe(RegisterFile.of(machine));
-    long from = Math.min(xml.length(), number(parts[3]));
+    long from = Math.min(object.length, number(parts[3]));
     long length = Math.min(number(parts[4]), GdbPackets.MAX_BYTES / 2);
     if (from < 0 || length < 0) {
       return "E00";
     }
-    long end = Math.min(xml.length(), from + length);
-    return (end < xml.length() ? "m" : "l") + xml.substring((int) from, (int) end);
+    long end = Math.min(object.length, from + length);
+    return (end < object.length ? "m" : "l")
+        + GdbPackets.escape(Arrays.copyOfRange(object, (int) from, (int) end));
   }
 
   /** What does not fit into the answer goes before it. */
@@ -436,7 +435,7 @@ public final class GdbServer {
         return e.getMessage() + "\n";
       }
     }
-    String text = monitor.answer(command, machine, shown);
+    String text = monitor.answer(command, machine, registers().hart());
     return text.endsWith(Monitor.HELP) ? text + GOTO_HELP : text;
   }
 

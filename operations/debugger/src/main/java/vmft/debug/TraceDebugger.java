@@ -5,6 +5,7 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import vmft.api.MachineView;
 import vmft.core.VmftException;
@@ -39,25 +40,49 @@ public record TraceDebugger(
   /**
    * Serves gdb until it ends the command.
    *
-   * @param first where gdb finds the machine; null for the start
+   * @param first where gdb finds the machine; null for the start, or for the end of a process
+   * @param process that gdb looks at; null for the whole machine
    */
-  public void serveGdb(int port, Moment first) throws IOException {
+  public void serveGdb(int port, Moment first, String process) throws IOException {
     try (GdbListener listener = listen(port);
         Debugger debugger = open()) {
-      if (first != null) {
-        debugger.goTo(first);
-      }
-      out.printf(
-          "gdb can look at the recording: gdb-multiarch -ex 'target remote :%d'  # for symbols, add the guest's ELF file%n",
-          listener.port());
+      Inferior inferior =
+          process == null
+              ? wholeMachine(debugger, first, listener.port())
+              : process(debugger, first, process, listener.port());
       out.flush();
       boolean more = true;
       while (more) {
         try (GdbListener.Connection gdb = listener.accept()) {
-          more = gdb.serve(debugger, out::println);
+          more = gdb.serve(() -> debugger, any -> inferior, out::println, server -> {});
         }
       }
     }
+  }
+
+  private Inferior wholeMachine(Debugger debugger, Moment first, int port) throws IOException {
+    if (first != null) {
+      debugger.goTo(first);
+    }
+    out.printf(
+        "gdb can look at the recording: gdb-multiarch -ex 'target remote :%d'  # for symbols, add the guest's ELF file%n",
+        port);
+    return new MachineInferior(debugger);
+  }
+
+  private Inferior process(Debugger debugger, Moment first, String name, int port)
+      throws IOException {
+    ProcessInferior process =
+        ProcessInferior.attach(
+            debugger, name, first, Optional.ofNullable(machine.files().containerDisk()));
+    out.println(process.state());
+    out.printf(
+        "gdb can look at it: gdb-multiarch -ex 'set trust-readonly-sections' -ex 'target remote :%d'%s%n",
+        port,
+        process.hasFiles()
+            ? ""
+            : "  # the guest has no services, so add the program's file, and 'set sysroot' for its libraries");
+    return process;
   }
 
   static GdbListener listen(int port) {

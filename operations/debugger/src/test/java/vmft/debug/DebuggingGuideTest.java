@@ -32,6 +32,7 @@ class DebuggingGuideTest {
   void guideFindsLostWakeup() throws Exception {
     List<String> commands =
         Files.readAllLines(GUIDE).stream()
+            .takeWhile(line -> !line.startsWith("## Part two"))
             .filter(line -> line.startsWith(PROMPT))
             .map(line -> line.substring(PROMPT.length()))
             .filter(command -> !command.startsWith("target remote"))
