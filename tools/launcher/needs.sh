@@ -43,7 +43,8 @@ why() {
     pyflakes3) echo "Pyflakes: checks the Python scripts" ;;
     amqp-consume) echo "AMQP tools: clients of RabbitMQ" ;;
     mosquitto_sub) echo "Mosquitto's clients: hold MQTT connections" ;;
-    mariadb | etcdctl | pika | curl) echo "$1: a client of the examples" ;;
+    mariadb | etcdctl | pika | pymongo | curl) echo "$1: a client of the examples" ;;
+    musl-gcc) echo "musl's compiler: builds the static program of the examples" ;;
     npm) echo "npm: fetches Node-RED for its example" ;;
     buildah) echo "Buildah: builds container images in tests" ;;
     dtc) echo "device tree compiler: checks the device trees that vmft generates" ;;
@@ -82,7 +83,8 @@ packages_of() {
     mosquitto_sub) echo mosquitto-clients ;;
     mariadb) echo mariadb-client-core ;;
     etcdctl) echo etcd-client ;;
-    pika) echo python3-pika ;;
+    pika | pymongo) echo "python3-$1" ;;
+    musl-gcc) echo musl-tools ;;
     buildah | curl | mmdebstrap | npm | skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
     dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | postgresql | shellcheck | asciidoctor | zip) echo "$1" ;;
   esac
@@ -95,7 +97,7 @@ has() {
     libc) [[ -e /usr/include/stdio.h ]] || ! on_debian ;;
     riscv) command -v riscv64-unknown-elf-gcc >/dev/null ;;
     amd64) command -v x86_64-linux-gnu-gcc >/dev/null ;;
-    pika) /usr/bin/python3 -c "import pika" 2>/dev/null ;;
+    pika | pymongo) /usr/bin/python3 -c "import $1" 2>/dev/null ;;
     unicorn) has_unicorn ;;
     dpkg) on_debian && command -v dpkg-deb >/dev/null ;;
     keyring) [[ -e $DEBIAN_KEYRING ]] ;;
@@ -138,7 +140,10 @@ extra_needs() {
     "soak connections "*) echo ssh python3 sqfstar skopeo umoci ;;
     "soak applications "*) echo e2fsprogs sqfstar postgresql amqp-consume mosquitto_sub ;;
     "soak examples "*mosquitto*) echo mosquitto_sub ;;&
-    "soak examples "*mariadb*) echo mariadb ;;&
+    "soak examples "*mariadb* | "soak examples "*mysql*) echo mariadb ;;&
+    "soak examples "*mongodb*) echo pymongo ;;&
+    "soak examples "*mysql* | "soak examples "*mongodb* | "soak examples "*dotnet*) echo skopeo umoci ;;&
+    "soak examples "*musl*) echo musl-gcc ;;&
     "soak examples "*etcd*) echo etcdctl ;;&
     "soak examples "*rabbitmq*) echo pika ;;&
     "soak examples "*node-red*) echo npm ;;&
@@ -267,7 +272,7 @@ doctor() {
   command -v qemu-system-riscv64 >/dev/null ||
     printf 'optional %-8s %s\n' qemu "vmft bench compares with it: sudo apt-get install qemu-system-misc"
   if ! find_jdk || ! is_fresh some_guests || ! is_fresh java; then
-    printf 'stale    build    the next command rebuilds what changed\n'
+    printf 'stale    build    the next command rebuilds what changed; repeat doctor then, for the processor and the hosts\n'
   elif ((status == 0)); then
     run_java doctor "$@"
   fi

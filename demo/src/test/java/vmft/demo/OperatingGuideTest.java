@@ -3,6 +3,7 @@ package vmft.demo;
 import static vmft.demo.GuideRun.RESOURCES;
 import static vmft.demo.GuideRun.VMFT;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -82,6 +83,18 @@ class OperatingGuideTest {
             folder.resolve("project").toString()));
     guide.patienceSeconds = 1500; // the three servers start at once
     followOnHosts("translated.md");
+  }
+
+  @Test
+  @Tag("campaign")
+  void sessionOfWordPressOutlivesEachHost() throws Exception {
+    Path example = Path.of("../examples/blog/compose.yaml");
+    for (String line : Files.readAllLines(example)) {
+      if (line.startsWith("#   examples/")) {
+        guide.run(List.of("sh", "-c", "cd \"${0%/*}\";" + line.substring(1), VMFT));
+      }
+    }
+    followOnHosts("blog.md");
   }
 
   private void followOnHosts(String... guides) throws Exception {

@@ -364,6 +364,15 @@ class ServicesTest {
     }
   }
 
+  @Test
+  @Tag("campaign")
+  void translatedMachineStaysThroughAnUpgradeAndMovesToAmd64WithItsData() throws Exception {
+    shell(
+        IMAGE
+            + AMD64_IMAGE
+            + "bash \"${0%/*}/demo/src/test/resources/upgrade-translated.sh\" \"$0\"");
+  }
+
   /** A service whose dependency has failed ends the run. */
   private String runUntilWebFails(String compose) throws Exception {
     Files.writeString(folder.resolve("compose.yaml"), compose);

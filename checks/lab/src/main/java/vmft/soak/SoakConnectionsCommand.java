@@ -7,10 +7,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
 import vmft.core.VmftException;
+import vmft.demo.scenario.ArchitectureOption;
 import vmft.soak.connections.Servers;
 import vmft.soak.connections.Suite;
 import vmft.soak.connections.Target;
@@ -82,6 +84,8 @@ public final class SoakConnectionsCommand extends LabSoak {
           "Check an earlier release of this clone's history. 1.0.0 needs --way published,bridge.")
   private String release;
 
+  @Mixin private ArchitectureOption architecture;
+
   private Suite.Plan plan;
   private Servers servers;
 
@@ -115,7 +119,9 @@ public final class SoakConnectionsCommand extends LabSoak {
 
   @Override
   protected void buildGuests() throws IOException, InterruptedException {
-    servers = new Servers(release == null ? launcher() : ForegroundMachine.release(release));
+    servers =
+        new Servers(
+            release == null ? launcher() : ForegroundMachine.release(release), architecture);
   }
 
   @Override

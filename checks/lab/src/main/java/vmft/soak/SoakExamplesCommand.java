@@ -41,21 +41,35 @@ public final class SoakExamplesCommand extends LabSoak {
   /** The arguments of each machine's {@code up}. */
   private final Map<String, List<String>> commands = new LinkedHashMap<>();
 
+  /** The commands before each machine's {@code up}. They may need a mirror. */
+  private final Map<String, List<String>> preparations = new LinkedHashMap<>();
+
   private final List<String> notes = new ArrayList<>();
   private final Proof proof = new Proof();
-  private List<String> manual;
   private Path client;
 
   @Override
   protected void checkOptions() {
     Path file = HOME.resolve("examples/README.md");
+    List<String> manual;
     try {
-      manual = Files.readString(file).replace("\\\n", "").lines().map(String::strip).toList();
+      manual = Files.readString(file).replace("\\\n", "").lines().toList();
     } catch (IOException e) {
       throw new VmftException(
           Failure.MISSING, "cannot read " + file + "; run this from a clone of vmft", e);
     }
-    linesWith("./vmft up ").forEach(it -> commands.put(it.get(2), it.subList(1, it.size())));
+    List<String> steps = new ArrayList<>();
+    for (String line : manual) {
+      if (line.startsWith("    ./vmft up ")) {
+        List<String> words = List.of(line.strip().split(" +"));
+        commands.put(words.get(2), words.subList(1, words.size()));
+        preparations.put(words.get(2), List.copyOf(steps));
+      } else if (line.startsWith("    ")) {
+        steps.add(line);
+      } else if (line.startsWith("#")) {
+        steps.clear();
+      }
+    }
     for (String name : names) {
       if (!commands.containsKey(name)) {
         throw VmftException.badInput(
@@ -65,27 +79,22 @@ public final class SoakExamplesCommand extends LabSoak {
     }
   }
 
-  private List<List<String>> linesWith(String start) {
-    return manual.stream()
-        .filter(it -> it.startsWith(start))
-        .map(it -> List.of(it.split(" +")))
-        .toList();
-  }
-
   @Override
   protected void buildGuests() throws IOException, InterruptedException {
     for (String name : names) {
       if (!Lab.isPresent()) {
-        for (List<String> line : linesWith("npm install --prefix examples/" + name)) {
-          Programs.output(new ProcessBuilder(line).directory(HOME.toFile()));
+        for (String line : preparations.get(name)) {
+          Programs.output(new ProcessBuilder("sh", "-c", line).directory(HOME.toFile()));
         }
       }
       List<String> up = commands.get(name);
       installPackages(
-          IntStream.range(1, up.size())
-              .filter(at -> up.get(at - 1).equals("--package"))
-              .mapToObj(at -> "--package=" + up.get(at))
-              .toList());
+          Programs.concat(
+              List.of("--arch=amd64"),
+              IntStream.range(1, up.size())
+                  .filter(at -> up.get(at - 1).equals("--package"))
+                  .mapToObj(at -> "--package=" + up.get(at))
+                  .toList()));
     }
   }
 

@@ -15,10 +15,11 @@ mqtt() {
   fi
 }
 
+# sql PORT
 sql() {
   local statement='select * from notes'
   [[ -z $note ]] || statement="create table if not exists notes (note text); insert into notes values ('$note')"
-  mariadb --no-defaults -h "$host" -u example -pexample example -e "$statement"
+  mariadb --no-defaults -h "$host" -P "$1" -u example -pexample example -e "$statement"
 }
 
 wordpress() {
@@ -51,6 +52,17 @@ with pika.BlockingConnection(pika.URLParameters(f"amqp://example:example@{host}"
 END
 }
 
+mongodb() {
+  /usr/bin/python3 - "$host" "$note" <<'END'
+import pymongo, sys
+host, note = sys.argv[1:]
+notes = pymongo.MongoClient(host, journal=True).example.notes
+if note:
+    notes.insert_one({"note": note})
+print(*notes.distinct("note"))
+END
+}
+
 etcd() {
   if [[ -n $note ]]; then set -- put "notes/$note" "$note"; else set -- get --prefix notes/; fi
   no_proxy=$host ETCDCTL_API=3 etcdctl --endpoints "$host:2379" "$@"
@@ -58,12 +70,17 @@ etcd() {
 
 case $1 in
   mosquitto) mqtt ;;
-  mariadb) sql ;;
+  mariadb) sql 3306 ;;
+  mysql) sql 3307 ;;
+  mongodb) mongodb ;;
   wordpress) wordpress ;;
   rabbitmq) amqp ;;
   etcd) etcd ;;
   django) web ${note:+-d "note=$note"} "$host:8082/notes/" ;;
   node-red) web ${note:+-d "note=$note"} "$host:1880/notes/" ;;
+  dotnet) web ${note:+-d "note=$note"} "$host:8084/notes/" ;;
+  musl) web "$host:8085/notes/$note" ;;
+  nginx) web --insecure ${note:+-X PUT -d "$note"} "https://$host:8443/notes/$note" ;;
   tomcat) web ${note:+-d "note=$note"} "$host:8083/notes/" ;;
   *) echo "the example $1 has no client" >&2 && exit 2 ;;
 esac

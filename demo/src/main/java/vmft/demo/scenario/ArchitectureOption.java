@@ -12,6 +12,10 @@ public final class ArchitectureOption {
       description = "Architecture of the machine (default ${DEFAULT-VALUE}).")
   private Architecture architecture = Architecture.RISCV64;
 
+  public Architecture get() {
+    return architecture;
+  }
+
   /** The name of a guest's version for this architecture. */
   public String guest(String name) {
     return Guests.nameFor(name, architecture);

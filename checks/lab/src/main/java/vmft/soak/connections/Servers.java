@@ -17,7 +17,9 @@ import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.demo.linux.Debian;
+import vmft.demo.scenario.ArchitectureOption;
 import vmft.json.Json;
+import vmft.machine.Architecture;
 
 /** Builds the guests with {@code peer.py}, and starts them as an operator would. */
 public final class Servers {
@@ -26,20 +28,28 @@ public final class Servers {
 
   private final String linuxGuest;
   private final String pythonLayer;
+  private final Architecture architecture;
 
   /**
    * Builds what needs Debian's mirror, unless it is cached.
    *
    * @param launcher turns arguments into a command line of the release under test
    */
-  public Servers(UnaryOperator<List<String>> launcher) throws IOException, InterruptedException {
-    linuxGuest = build(launcher, "linux", "--name=linux-peer", "--package=dropbear", PYTHON);
-    pythonLayer = build(launcher, "--parts", PYTHON);
+  public Servers(UnaryOperator<List<String>> launcher, ArchitectureOption architecture)
+      throws IOException, InterruptedException {
+    linuxGuest =
+        build(
+            launcher,
+            architecture.addTo(
+                "linux --name=%s --package=dropbear %s"
+                    .formatted(architecture.guest("linux-peer"), PYTHON)));
+    pythonLayer = build(launcher, architecture.addTo("--parts " + PYTHON));
+    this.architecture = architecture.get();
   }
 
-  private static String build(UnaryOperator<List<String>> launcher, String... options)
+  private static String build(UnaryOperator<List<String>> launcher, String options)
       throws IOException, InterruptedException {
-    List<String> image = launcher.apply(Programs.concat(List.of("image"), options));
+    List<String> image = launcher.apply(Programs.concat(List.of("image"), options.split(" ", -1)));
     String output = Programs.output(new ProcessBuilder(image));
     return output.substring(output.lastIndexOf('\n') + 1);
   }
@@ -52,12 +62,12 @@ public final class Servers {
         cd "$0"
         umoci init --layout images
         umoci new --image images:peer
-        umoci config --image images:peer --os linux --architecture riscv64
+        umoci config --image images:peer --os linux --architecture "$2"
         umoci raw add-layer --image images:peer "$1"
         tar --create --file peer.tar --owner 0 --group 0 peer.py
         umoci raw add-layer --image images:peer peer.tar
         """;
-    Programs.run("sh", "-ec", commands, folder.toString(), pythonLayer);
+    Programs.run("sh", "-ec", commands, folder.toString(), pythonLayer, architecture.toString());
   }
 
   /** Returns when the server knows the pattern. It ends with the power of its hosts. */
