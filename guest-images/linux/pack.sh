@@ -74,12 +74,14 @@ TEXT
 
 # no4lvl, nokaslr: always the same page table format and addresses. notests: cipher self-tests take half of the boot time.
 # On amd64, mitigations only cost time, a random stack offset logs a clock read for each system call, and there is no 32-bit mode.
-# Without reboot=acpi, Linux would reboot through a BIOS. It would also report errors for the missing PCI and machine checks.
+# Without reboot=acpi, Linux would reboot through a BIOS.
 kernel_arguments() {
   local arguments="earlycon=sbi no4lvl"
-  [[ $IMAGE_ARCH != amd64 ]] || arguments="earlyprintk=ttyS0 mitigations=off randomize_kstack_offset=off ia32_emulation=false reboot=acpi pci=off mce=off"
+  [[ $IMAGE_ARCH != amd64 ]] || arguments="earlyprintk=ttyS0 mitigations=off randomize_kstack_offset=off ia32_emulation=false reboot=acpi"
   # Memory in pieces of 64 KiB needs fewer page faults, and fewer mappings in the host.
   [[ $IMAGE_ARCH != amd64 ]] || arguments+=" thp_anon=64K,2M:inherit"
+  # These would test the processor's jitter, and report errors for the missing PCI and machine checks.
+  [[ $IMAGE_ARCH != amd64 ]] || arguments+=" initcall_blacklist=jent_mod_init,pci_arch_init,mcheck_init_device"
   arguments="console=ttyS0 $arguments nokaslr rdinit=/init cryptomgr.notests=1$ROOT_TYPE"
   [[ $IMAGE_SERVICE == none ]] || arguments+=" vmft.service=$IMAGE_SERVICE"
   # The runtime has a random device, so it skips the test of the processor's jitter, a third of the kernel's boot. iomem: its

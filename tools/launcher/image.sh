@@ -46,7 +46,7 @@ Only for debian:
 
 Packages with a ready-made service for linux; debian starts the services of all packages:
 $(list_services)
-Services without a package: httpd, counter, records (see guest-images/linux/README.md)
+Services that need --service: httpd, counter, records, mariadb, node (see guest-images/linux/README.md)
 
 Examples:
   $VMFT_PROGRAM image linux --package nginx
@@ -171,12 +171,13 @@ ensure_bench_programs() {
 
 # ensure_bench_services ARGUMENT...: all of them, or those that --only names.
 ensure_bench_services() {
-  local service arch
-  for service in redis postgresql nginx; do
+  local service package arch
+  for service in redis=redis-server postgresql=postgresql nginx=nginx mariadb=mariadb-server node=nodejs; do
+    package=${service#*=} service=${service%=*}
     [[ $* != *--only* || $* == *--only*$service* ]] || continue
     for arch in $(bench_architectures "$@"); do
       ensure_linux_guest --arch "$arch" --name "linux-bench-$service$(guest_suffix "$arch")" --memory 1024 --native \
-        --package "$(<"$LINUX/services/$service/package")"
+        --service "$service" --package "$package"
     done
   done
 }

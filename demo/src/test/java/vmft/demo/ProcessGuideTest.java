@@ -1,18 +1,18 @@
 package vmft.demo;
 
-import java.util.concurrent.TimeUnit;
-import vmft.cluster.Cluster;
-import java.nio.file.Files;
-import java.util.List;
-import java.nio.file.Path;
-import vmft.cluster.Programs;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.io.TempDir;
+import vmft.cluster.Cluster;
+import vmft.cluster.Programs;
 
 /** Types the second part of docs/FIND_A_BUG.md, and then steps through a system call. */
 @Tag("end-to-end")
@@ -78,6 +78,9 @@ class ProcessGuideTest {
   }
 
   private static List<String> after(String prompt, List<String> lines) {
-    return lines.stream().filter(it -> it.startsWith(prompt)).map(it -> it.substring(prompt.length())).toList();
+    return lines.stream()
+        .filter(it -> it.startsWith(prompt))
+        .map(it -> it.substring(prompt.length()))
+        .toList();
   }
 }

@@ -43,6 +43,16 @@ enum Service {
       1000,
       "^Requests/sec: +([0-9.]+)",
       List.of(new Load("nginx, 50 connections", "requests of wrk for a small page", 50))),
+  MARIADB(
+      3306,
+      20,
+      "^ +transactions: +\\d+ +\\(([0-9.]+) per sec",
+      List.of(new Load("MariaDB, 4 connections", "transactions of sysbench's oltp_read_write", 4))),
+  NODE(
+      80,
+      500,
+      "^Requests/sec: +([0-9.]+)",
+      List.of(new Load("Node.js, 50 connections", "requests of wrk for a page of orders", 50))),
   TLS(443, "nginx with TLS", "nginx", "openssl"),
   PYTHON(80, "Flask with SQLite", "python3-flask", "gunicorn"),
   PHP(80, "PHP with SQLite", "nginx", "php8.4-cgi", "php8.4-sqlite3"),
@@ -147,7 +157,7 @@ enum Service {
 
   /** How many requests a client has made that was given both limits. wrk heeds the time. */
   double requestsMade(double perSecond, long seconds, long requests) {
-    return client() == NGINX ? perSecond * seconds : requests;
+    return client() == NGINX || this == NODE ? perSecond * seconds : requests;
   }
 
   /**

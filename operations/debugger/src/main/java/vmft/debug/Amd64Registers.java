@@ -69,7 +69,10 @@ final class Amd64Registers implements RegisterFile {
       words(AVX, "ymm" + i + "h", 128, "uint128", Amd64State.VECTORS + 4 * i + 2);
     }
     if (ofProcess) { // without this register, gdb looks for no libraries
-      add(new Description("org.gnu.gdb.i386.linux", "orig_rax", 64, "int64"), state -> GdbRegisters.toBytes(64, -1), (state, value) -> state);
+      add(
+          new Description("org.gnu.gdb.i386.linux", "orig_rax", 64, "int64"),
+          state -> GdbRegisters.toBytes(64, -1),
+          (state, value) -> state);
       return;
     }
     base(SYSTEM, "k_gs_base", Reg.KERNEL_GS_BASE);

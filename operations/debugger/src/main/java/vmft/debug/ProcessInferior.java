@@ -157,7 +157,8 @@ final class ProcessInferior implements Inferior {
 
   @Override
   public GdbRegisters registers(int thread) {
-    return new GdbRegisters(Amd64Registers.OF_PROCESS, machine, machine.running(), tasks.registersOf(task(thread)));
+    return new GdbRegisters(
+        Amd64Registers.OF_PROCESS, machine, machine.running(), tasks.registersOf(task(thread)));
   }
 
   @Override

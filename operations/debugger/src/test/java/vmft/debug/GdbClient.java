@@ -22,7 +22,9 @@ final class GdbClient {
    */
   GdbClient(Debugger debugger, BooleanSupplier interrupts) {
     input.interrupts = interrupts;
-    server = new GdbServer(debugger, new MachineInferior(debugger), new GdbPackets(input, output), note -> {});
+    server =
+        new GdbServer(
+            debugger, new MachineInferior(debugger), new GdbPackets(input, output), note -> {});
   }
 
   /** Sends a packet and returns the data of the answer. */

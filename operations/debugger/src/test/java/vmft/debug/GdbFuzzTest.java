@@ -215,7 +215,9 @@ final class GdbFuzzTest implements FuzzTarget {
           }
         };
     ByteArrayOutputStream output = new ByteArrayOutputStream();
-    new GdbServer(debugger, new MachineInferior(debugger), new GdbPackets(portions, output), note -> {}).serve();
+    new GdbServer(
+            debugger, new MachineInferior(debugger), new GdbPackets(portions, output), note -> {})
+        .serve();
     return output.toString(ISO_8859_1);
   }
 

@@ -198,7 +198,11 @@ class GdbServerTest {
 
   private static void serve(Debugger debugger, byte[] input) throws IOException {
     OutputStream nowhere = OutputStream.nullOutputStream();
-    new GdbServer(debugger, new MachineInferior(debugger), new GdbPackets(new ByteArrayInputStream(input), nowhere), note -> {})
+    new GdbServer(
+            debugger,
+            new MachineInferior(debugger),
+            new GdbPackets(new ByteArrayInputStream(input), nowhere),
+            note -> {})
         .serve();
   }
 

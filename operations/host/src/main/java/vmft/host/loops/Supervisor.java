@@ -213,7 +213,7 @@ public final class Supervisor {
                 context.note(
                     "The replica of %s has ended with %s; see %s. Its last line: %s",
                     name, how, exited.log(), words);
-                if (isTelling && !words.contains(Obstacle.LOST_RACE)) {
+                if (isTelling && !Obstacle.isLostRace(words)) {
                   String why = code.getAsInt() > SIGNALS || words.isEmpty() ? how : words;
                   survey.onFailure(fleet.machine(name), Obstacle.ofReplica(why));
                 }

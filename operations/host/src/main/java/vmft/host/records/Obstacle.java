@@ -13,7 +13,7 @@ public record Obstacle(Kind kind, String text) {
   /** A record has room for 255 bytes, with the kind. */
   private static final int MAX_TEXT = 232;
 
-  /** The last words of a replica that has lost the race for a machine, which is no failure. */
+  /** The last words of a replica that has lost the race for a machine. */
   public static final String LOST_RACE = "another host has just started ";
 
   /** What an obstacle means for a host's next replica. */
@@ -101,6 +101,11 @@ public record Obstacle(Kind kind, String text) {
   public Obstacle {
     text = text.replace('|', ';').replaceAll("[^ -~]", "?").replaceFirst("\\.$", "");
     text = text.length() <= MAX_TEXT ? text : text.substring(0, MAX_TEXT - 5) + "[...]";
+  }
+
+  /** Whether a replica has only ended because another host was faster to start or to join. */
+  public static boolean isLostRace(String lastWords) {
+    return lastWords.contains(LOST_RACE) || lastWords.contains("has a backup already");
   }
 
   /** A replica has ended before it served, or soon afterwards. */
