@@ -101,7 +101,7 @@ final class ProcessInferior implements Inferior {
   }
 
   /** One line for the user. */
-  String state() {
+  String state() throws IOException {
     int status = tasks.exitStatus(process);
     String how =
         !tasks.isEnding(process)

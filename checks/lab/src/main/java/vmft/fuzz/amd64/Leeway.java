@@ -95,7 +95,10 @@ final class Leeway {
           MemorySize.getSize(instruction.getMemorySize()) == Long.BYTES
               && instruction.getSegmentPrefix() != Register.NONE;
       // It computes before it stores, so either may fault first.
-      case Mnemonic.VCVTPS2PH -> machine.vector() == Fault.PAGE && real.vector() == Fault.SIMD;
+      case Mnemonic.VCVTPS2PH ->
+          machine.vector() != RETIRED
+              && machine.vector() != Fault.SIMD
+              && real.vector() == Fault.SIMD;
       // Either operand may fault first.
       case Mnemonic.CMPSB, Mnemonic.CMPSW, Mnemonic.CMPSD, Mnemonic.CMPSQ ->
           instruction.isStringInstruction()
