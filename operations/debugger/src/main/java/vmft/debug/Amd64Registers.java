@@ -13,7 +13,6 @@ import vmft.amd64.Bits;
 import vmft.amd64.PageEntry;
 import vmft.amd64.Reg;
 import vmft.engine.CpuState;
-import vmft.host.records.Description;
 import vmft.machine.Machine;
 
 /** The registers of an amd64 hart by the names and numbers that gdb knows. */
