@@ -185,7 +185,7 @@ final class ProcessInferior implements Inferior {
     }
     long task = task(stepping);
     while (true) {
-      long next = tasks.registersOf(task).pc();
+      long next = registers(stepping).state().pc();
       boolean calls = tasks.isInSystemCall(task);
       OptionalInt hart = userHart(task);
       if (hart.isPresent()) {
