@@ -102,8 +102,12 @@ public final class Cpu {
     return all;
   }
 
+  /** Generated code reads selectors as whole words, which a damaged state may have filled. */
   public void load(long[] all) {
     words.put(0, all);
+    for (int i = Reg.ES.ordinal(); i <= Reg.GS.ordinal(); i++) {
+      words.put(i, all[i] & 0xffff);
+    }
   }
 
   /**
