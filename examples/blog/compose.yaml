@@ -24,7 +24,13 @@ services:
 
   db:
     image: ../images:mariadb
-    command: mariadbd --user=mysql --bind-address=0.0.0.0 --skip-name-resolve --init-file=/init.sql
+    command:
+      - sh
+      - -ec
+      - |
+        install -d -o mysql /run/mysqld /var/lib/mysql
+        [ -d /var/lib/mysql/mysql ] || mariadb-install-db --user=mysql --skip-test-db
+        exec mariadbd --user=mysql --bind-address=0.0.0.0 --skip-name-resolve --init-file=/init.sql
     volumes:
       - ../mariadb/init.sql:/init.sql:ro
       - posts:/var/lib/mysql

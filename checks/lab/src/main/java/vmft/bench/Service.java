@@ -46,7 +46,7 @@ enum Service {
   MARIADB(
       3306,
       20,
-      "^ +transactions: +\\d+ +\\(([0-9.]+) per sec",
+      "^transactions: +\\d+ +\\(([0-9.]+) per sec",
       List.of(new Load("MariaDB, 4 connections", "transactions of sysbench's oltp_read_write", 4))),
   NODE(
       80,
