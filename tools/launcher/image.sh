@@ -71,7 +71,7 @@ image_command() {
   fi
   case ${1-} in
     linux | debian) build_image "$@" ;;
-    --parts) shift && source_image_parts && build_parts_of_service "$@" ;;
+    --parts) shift && source_image_parts && build_parts_of_service "${@/#--amd64/--arch=amd64}" ;; # as release 1.1 calls it
     symbols) shift && fetch_symbols "$@" ;;
     -h | --help) image_usage ;;
     '')

@@ -42,8 +42,8 @@ import vmft.tls.TlsSettings;
  * thread.
  */
 public final class RunningReplica implements AutoCloseable {
-  /** Longer than a new replica needs to start and join on a busy computer. */
-  private static final Duration FIRST_BACKUP = Duration.ofSeconds(40);
+  /** How long a new guest waits for its first backup: longer than a join on a busy computer. */
+  private static final Duration FIRST_BACKUP_TIMEOUT = Duration.ofSeconds(40);
 
   /** The arbiter may start later than the replicas of a new machine. */
   private static final Duration ARBITER_START = Duration.ofSeconds(30);
@@ -104,7 +104,7 @@ public final class RunningReplica implements AutoCloseable {
      */
     public Parts waitingForBackup() {
       AtomicBoolean wasProtected = new AtomicBoolean();
-      long end = System.nanoTime() + FIRST_BACKUP.toNanos();
+      long end = System.nanoTime() + FIRST_BACKUP_TIMEOUT.toNanos();
       return with(
           world.waitingFor(() -> wasProtected.get() || System.nanoTime() - end > 0),
           milestones.andThen(
