@@ -4,7 +4,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- The examples of docs/LIBRARY.md. Copy this folder anywhere, and run: mvn test -Dguests=CLONE/guest-images/build -->
+  <!-- The examples of docs/reference/LIBRARY.md. Copy this folder anywhere, and run: mvn test -Dguests=CLONE/guest-images/build -->
   <groupId>example</groupId>
   <artifactId>vmft-library-example</artifactId>
   <version>1</version>

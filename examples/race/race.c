@@ -1,4 +1,4 @@
-// A service with a race: it reloads its settings while a worker uses them. docs/FIND_A_BUG.md finds the cause of its crash.
+// A service with a race: it reloads its settings while a worker uses them. docs/tutorials/FIND_A_BUG.md finds the cause of its crash.
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /*
- * Drives the device of docs/LIBRARY.md, which turns a text in RAM into upper case and then raises its interrupt.
+ * Drives the device of docs/reference/LIBRARY.md, which turns a text in RAM into upper case and then raises its interrupt.
  * It runs only on a machine to which a Java program has added that device.
  */
 #include "board.h"

@@ -1,4 +1,4 @@
-/* Does twenty jobs, each announced by a timer, and powers off. Some runs hang: docs/FIND_A_BUG.md finds out why. */
+/* Does twenty jobs, each announced by a timer, and powers off. Some runs hang: docs/tutorials/FIND_A_BUG.md finds out why. */
 #include <stdbool.h>
 #include <stdint.h>
 

@@ -1,5 +1,5 @@
 // Linux's driver takes an interrupt for every 16 bytes, which costs over a thousand instructions and a log entry for each byte.
-// The board's transmitter is always ready (docs/MACHINE.md), so this file stores the bytes there itself.
+// The board's transmitter is always ready (docs/internals/MACHINE.md), so this file stores the bytes there itself.
 
 #include "console.h"
 

@@ -1,4 +1,4 @@
-// The guest's end of the mailbox: runs commands for 'vmft exec' and 'vmft stop'. docs/WIRE.md has the messages. Every request may
+// The guest's end of the mailbox: runs commands for 'vmft exec' and 'vmft stop'. docs/internals/WIRE.md has the messages. Every request may
 // be repeated, so a takeover loses nothing.
 
 #include "mailbox.h"

@@ -1,4 +1,4 @@
-// Frames between the guest and the mailbox of its live replica; see docs/WIRE.md.
+// Frames between the guest and the mailbox of its live replica; see docs/internals/WIRE.md.
 #pragma once
 
 #include "system.h"

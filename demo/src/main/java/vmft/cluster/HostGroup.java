@@ -37,9 +37,9 @@ import vmft.tls.Hosts.Host;
 import vmft.tls.TlsSettings;
 
 /**
- * Hosts, usually a, b and c, set up as in docs/PROTECT.md: each has its own home folder and runs
- * {@code vmft host}. This process is their operator and their client. Confined to one thread, but
- * several may type commands.
+ * Hosts, usually a, b and c, set up as in docs/tutorials/PROTECT.md: each has its own home folder
+ * and runs {@code vmft host}. This process is their operator and their client. Confined to one
+ * thread, but several may type commands.
  */
 public final class HostGroup implements AutoCloseable {
   public static final List<String> NAMES = List.of("a", "b", "c");

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Each row of docs/FAILURE_MODES.md cites a test that CI runs, or names a campaign. */
+/** Each row of docs/reference/FAILURE_MODES.md cites a test that CI runs, or names a campaign. */
 class FailureModesDocumentTest {
   private static final Path ROOT = Path.of("..");
   private static final Pattern MODULE = Pattern.compile("<module>(.*)</module>");
@@ -44,7 +44,7 @@ class FailureModesDocumentTest {
 
   @BeforeAll
   static void readSources() throws IOException {
-    document = Files.readString(ROOT.resolve("docs/FAILURE_MODES.md"));
+    document = Files.readString(ROOT.resolve("docs/reference/FAILURE_MODES.md"));
     campaigns = Files.readString(ROOT.resolve("tools/campaigns.txt"));
     for (String name : find(MODULE, Files.readString(ROOT.resolve("pom.xml")))) {
       Path sources = ROOT.resolve(name).resolve("src/test/java");

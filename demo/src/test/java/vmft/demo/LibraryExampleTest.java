@@ -20,7 +20,9 @@ import vmft.api.VirtualMachine;
 import vmft.core.Version;
 import vmft.setup.GuestFolder;
 
-/** Builds {@code examples/library} as a user would, and compares it with docs/LIBRARY.md. */
+/**
+ * Builds {@code examples/library} as a user would, and compares it with docs/reference/LIBRARY.md.
+ */
 @Tag("slow")
 class LibraryExampleTest {
   private static final Path CLONE = Path.of("..").toAbsolutePath().normalize();
@@ -43,7 +45,7 @@ class LibraryExampleTest {
 
   private static List<String> blocks(String language) throws IOException {
     return Pattern.compile("(?s)```" + language + "\n(.*?)```")
-        .matcher(Files.readString(CLONE.resolve("docs/LIBRARY.md")))
+        .matcher(Files.readString(CLONE.resolve("docs/reference/LIBRARY.md")))
         .results()
         .map(block -> block.group(1))
         .toList();

@@ -57,7 +57,7 @@ class ManualTest {
       }
     }
     Stream<String> quotes =
-        find(STATUS_TABLE, Files.readString(ROOT.resolve("docs/TROUBLESHOOTING.md")))
+        find(STATUS_TABLE, Files.readString(ROOT.resolve("docs/reference/TROUBLESHOOTING.md")))
             .flatMap(table -> find(FIRST_CELL, table))
             .flatMap(cell -> find(QUOTE, cell));
 

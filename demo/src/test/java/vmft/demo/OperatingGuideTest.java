@@ -28,7 +28,7 @@ class OperatingGuideTest {
   @Test
   void everyCommandOfTheManualPrintsWhatItSays() throws Exception {
     buildImage("linux", "--package", "postgresql");
-    guide.follow(List.of(Path.of("../docs/PROTECT.md")));
+    guide.follow(List.of(Path.of("../docs/tutorials/PROTECT.md")));
   }
 
   @Test

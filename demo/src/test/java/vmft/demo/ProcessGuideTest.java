@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.cluster.Cluster;
 import vmft.cluster.Programs;
 
-/** Types the second part of docs/FIND_A_BUG.md, and then steps through a system call. */
+/** Types the second part of docs/tutorials/FIND_A_BUG.md, and then steps through a system call. */
 @Tag("end-to-end")
 @EnabledOnOs(architectures = "amd64")
 class ProcessGuideTest {
@@ -43,7 +43,7 @@ class ProcessGuideTest {
   void gdbWalksFromTheCrashToTheThreadThatCausedIt() throws Exception {
     String port = Integer.toString(Cluster.freePort().port());
     List<String> guide =
-        Files.readAllLines(HOME.resolve("docs/FIND_A_BUG.md")).stream()
+        Files.readAllLines(HOME.resolve("docs/tutorials/FIND_A_BUG.md")).stream()
             .dropWhile(line -> !line.startsWith("## Part two"))
             .map(line -> line.strip().replace("1234", port))
             .toList();

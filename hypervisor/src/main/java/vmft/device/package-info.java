@@ -21,7 +21,8 @@
  *   <li>Test its registers, and saving and restoring it ({@code RoundTrip}). Make the guest {@code
  *       torture} use it, so that the determinism test covers it. Add a virtio device to {@code
  *       HostileDriverTest} and {@code UnusualDriverTest}, too.
- *   <li>Add it to docs/MACHINE.md, and follow "Change what a guest can notice" in CONTRIBUTING.md.
+ *   <li>Add it to docs/internals/MACHINE.md, and follow "Change what a guest can notice" in
+ *       CONTRIBUTING.md.
  * </ul>
  */
 package vmft.device;

@@ -81,7 +81,7 @@ public final class TracedMachine {
       throw failure(
           Failure.MISSING,
           "the machine had the custom devices %s, but got %s; add the same ones in this order with"
-              + " MachineLoader.device in a Java program (docs/LIBRARY.md)",
+              + " MachineLoader.device in a Java program (docs/reference/LIBRARY.md)",
           config.devices(),
           caller.devices.isEmpty() ? "none" : caller.devices);
     }

@@ -1,6 +1,7 @@
 /**
  * Machines on disk: snapshot files, the checkpoints beside a trace, and the {@link
- * vmft.store.Store} of a durable machine. {@code docs/DURABILITY.md} has the rules of the store.
+ * vmft.store.Store} of a durable machine. {@code docs/reference/DURABILITY.md} has the rules of the
+ * store.
  *
  * <p>A store is a folder. Its format is 1, and positions count log entries since its creation.
  *

@@ -21,7 +21,7 @@ import vmft.packet.Contact;
  *
  * <p>Other hosts open with a {@link Question} and get {@link Answer}s. They never become partners.
  *
- * <p>{@code channel.proto} defines the encoding, {@code docs/PROTOCOL.md} the protocol.
+ * <p>{@code channel.proto} defines the encoding, {@code docs/internals/PROTOCOL.md} the protocol.
  */
 public sealed interface Message {
   /** The name of the channel that this message opens. */

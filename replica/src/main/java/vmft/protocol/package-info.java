@@ -4,6 +4,6 @@
  *
  * <p>Messages, heartbeats, verdicts and the time come in as arguments; {@link vmft.protocol.Action
  * actions} go out as values. There is no clock, thread or socket, so the simulator runs this very
- * code in virtual time. {@code docs/PROTOCOL.md} explains the protocol.
+ * code in virtual time. {@code docs/internals/PROTOCOL.md} explains the protocol.
  */
 package vmft.protocol;

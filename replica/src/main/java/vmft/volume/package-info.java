@@ -1,6 +1,6 @@
 /**
  * A volume's checksums, and what they make possible: repairs from other copies, and copies of only
- * the blocks that differ. docs/VOLUMES.md has the rules and the limits.
+ * the blocks that differ. docs/reference/VOLUMES.md has the rules and the limits.
  *
  * <p>{@link vmft.volume.CheckedImage} verifies and repairs, {@link vmft.volume.ChecksumTable} keeps
  * the checksums through power cuts, and {@link vmft.volume.ImageCopy} levels one image with

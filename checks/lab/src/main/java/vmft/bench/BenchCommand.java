@@ -44,7 +44,7 @@ import vmft.setup.Guests;
       "Contenders take turns; each figure is a median, with the smallest and largest value. CPU time"
           + " ignores waiting, so compare it on a busy computer.",
       "Under 'tools/lab up --fast', SERVICES, TAKEOVER, COST and the Redis of DURABLE run as on real"
-          + " hosts: with TLS and published ports. docs/BENCHMARKS.md says what to expect."
+          + " hosts: with TLS and published ports. docs/reference/BENCHMARKS.md says what to expect."
     })
 public final class BenchCommand extends Subcommand {
   /** A JVM optimizes a method after 10,000 calls, and needs seconds for that on a busy host. */

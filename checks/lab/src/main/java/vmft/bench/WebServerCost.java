@@ -15,7 +15,10 @@ import vmft.core.FreePorts;
 import vmft.core.UserFolders;
 import vmft.demo.scenario.Demo;
 
-/** What the durable web server of docs/PROTECT.md costs, on one computer and on three hosts. */
+/**
+ * What the durable web server of docs/tutorials/PROTECT.md costs, on one computer and on three
+ * hosts.
+ */
 record WebServerCost(CostBenchmark cost, Lineup lineup, String contender) {
   /** Only the second start counts, because the first one may build the guest. */
   void onOneComputer() throws IOException, InterruptedException {

@@ -29,7 +29,9 @@ final class RandomInstructions {
     INTEGERS,
     SINGLES,
     DOUBLES,
-    /** Also extensions beyond RV64GC, and what Unicorn gets wrong; see docs/MACHINE.md. */
+    /**
+     * Also extensions beyond RV64GC, and what Unicorn gets wrong; see docs/internals/MACHINE.md.
+     */
     EVERYTHING
   }
 

@@ -22,9 +22,9 @@ import vmft.cli.Main;
 import vmft.sim.Rule;
 
 /**
- * Types the commands of docs/PAPER.md, one for each question, and compares all they print with the
- * lines below them. There, … stands for any text, and on a line of its own for any lines. What
- * {@code simulate} prints is always the same; in other outputs, numbers vary.
+ * Types the commands of docs/tutorials/PAPER.md, one for each question, and compares all they print
+ * with the lines below them. There, … stands for any text, and on a line of its own for any lines.
+ * What {@code simulate} prints is always the same; in other outputs, numbers vary.
  */
 @Tag("slow")
 class PaperDocumentTest {
@@ -35,7 +35,7 @@ class PaperDocumentTest {
 
   @Test
   void commandsPrintWhatTheDocumentShows() throws Exception {
-    List<String> document = Files.readAllLines(Path.of("../../docs/PAPER.md"));
+    List<String> document = Files.readAllLines(Path.of("../../docs/tutorials/PAPER.md"));
     List<String> commands = new ArrayList<>();
     for (int i = 0; i < document.size(); i++) {
       if (document.get(i).startsWith(PROMPT)) {

@@ -7,7 +7,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What is told without a rule is tested with docs/PAPER.md. */
+/** What is told without a rule is tested with docs/tutorials/PAPER.md. */
 class StoryTest {
   /** So only the missing rule can be the reason for a lie. */
   @ParameterizedTest

@@ -32,8 +32,8 @@ import vmft.core.Checksum;
  *       AnswerQueue}, {@code LoggedAnswers}, {@code answers.c}).
  *   <li>Show it in {@code TraceDump}, and name it in the help of {@code TraceCommand}. Test the
  *       codec ({@code RandomEntries}), and replay a guest that uses the entry.
- *   <li>List it in {@code EntryCodec} and docs/MACHINE.md, and follow "Change what a guest can
- *       notice" in CONTRIBUTING.md.
+ *   <li>List it in {@code EntryCodec} and docs/internals/MACHINE.md, and follow "Change what a
+ *       guest can notice" in CONTRIBUTING.md.
  * </ul>
  */
 public sealed interface LogEntry {

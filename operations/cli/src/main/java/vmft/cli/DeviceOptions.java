@@ -62,7 +62,7 @@ final class DeviceOptions {
               + " only for a machine without a backup. An NBD export is shared by both replicas;"
               + " with mode=separate, each replica names its own, and from=... copies the"
               + " differences from another export first. A backup that joins a running machine"
-              + " copies them from the live replica's disk. See docs/DISK.md.")
+              + " copies them from the live replica's disk. See docs/reference/DISK.md.")
   private String disk;
 
   @Option(

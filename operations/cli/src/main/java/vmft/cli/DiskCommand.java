@@ -81,7 +81,7 @@ final class DiskCommand extends Subcommand {
     throw VmftException.badInput(
         "copy-on-write disks have the format qcow2; create one with: qemu-img create -f qcow2 -F"
             + " raw"
-            + " -b %s %s (docs/DISK.md shows how to serve it)",
+            + " -b %s %s (docs/reference/DISK.md shows how to serve it)",
         base, file);
   }
 

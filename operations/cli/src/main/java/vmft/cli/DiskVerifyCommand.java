@@ -76,7 +76,7 @@ final class DiskVerifyCommand extends Subcommand {
       println("No other host has a current copy of the volume.");
     }
     if (result == ExitStatus.FAILED) {
-      note("%s stays damaged. docs/VOLUMES.md says what you can do.".formatted(name));
+      note("%s stays damaged. docs/reference/VOLUMES.md says what you can do.".formatted(name));
     }
     return result.code();
   }

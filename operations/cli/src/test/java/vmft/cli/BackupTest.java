@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Folders;
 
-/** Follows the section "Backups" of docs/OPERATING.md on three hosts. */
+/** Follows the section "Backups" of docs/reference/OPERATING.md on three hosts. */
 @Tag("end-to-end")
 class BackupTest {
   @TempDir private Path folder;
@@ -69,7 +69,8 @@ class BackupTest {
   }
 
   private static String fromManual(String command) throws IOException {
-    assertThat(Files.readString(Release.CLONE.resolve("docs/OPERATING.md"))).contains(command);
+    assertThat(Files.readString(Release.CLONE.resolve("docs/reference/OPERATING.md")))
+        .contains(command);
     return command;
   }
 

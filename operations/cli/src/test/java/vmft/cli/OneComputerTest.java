@@ -38,7 +38,7 @@ class OneComputerTest {
     kill(processes());
   }
 
-  /** The section "On your laptop" of docs/PROTECT.md, with further kills and stops. */
+  /** The section "On your laptop" of docs/tutorials/PROTECT.md, with further kills and stops. */
   @Test
   @Tag("end-to-end")
   void durableServiceKeepsItsDataThroughEveryKillAndStop() throws Exception {
@@ -169,7 +169,7 @@ class OneComputerTest {
   /** The arguments with which the tutorial types this command on one computer. */
   private static String fromTutorial(String command) throws IOException {
     String prompt = "    $ ./vmft ";
-    return Files.readAllLines(Release.CLONE.resolve("docs/PROTECT.md")).stream()
+    return Files.readAllLines(Release.CLONE.resolve("docs/tutorials/PROTECT.md")).stream()
         .filter(line -> line.startsWith(prompt + command + " "))
         .findFirst()
         .orElseThrow()

@@ -110,7 +110,8 @@ class ReleasedFoldersTest {
     a.run(0, up + "stored --durable");
     typeLine(a, "stored", 1);
     a.run(0, "stop stored");
-    // A release with another BOARD cannot replay this machine's log; see docs/DURABILITY.md.
+    // A release with another BOARD cannot replay this machine's log; see
+    // docs/reference/DURABILITY.md.
     a.run(0, up + "running --durable");
     typeLine(a, "running", 1);
     Computer.powerOff(computers);
@@ -170,7 +171,9 @@ class ReleasedFoldersTest {
     typeLine(a, "stopped", 2);
   }
 
-  /** Follows the section "Upgrade" of docs/OPERATING.md. The machines keep their memory. */
+  /**
+   * Follows the section "Upgrade" of docs/reference/OPERATING.md. The machines keep their memory.
+   */
   private void upgradeOneByOne(Consumer<Computer> install, List<String> machines) throws Exception {
     int line = 1;
     for (String machine : machines) {

@@ -15,10 +15,10 @@ import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.setup.TestGuests;
 
-/** Types the gdb commands of docs/FIND_A_BUG.md, on a run that has hung. */
+/** Types the gdb commands of docs/tutorials/FIND_A_BUG.md, on a run that has hung. */
 @Tag("slow")
 class DebuggingGuideTest {
-  private static final Path GUIDE = Path.of("../../docs/FIND_A_BUG.md");
+  private static final Path GUIDE = Path.of("../../docs/tutorials/FIND_A_BUG.md");
   private static final String PROMPT = "    (gdb) ";
   private static final int MAX_RUNS = 100;
 

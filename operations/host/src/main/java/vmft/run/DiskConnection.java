@@ -196,7 +196,7 @@ public final class DiskConnection implements DiskAttachment {
     if (disk.writable() && !info.fenced()) {
       events.note(
           ("disk %s: the server does not fence, so late writes from an old primary can corrupt"
-                  + " the disk after a takeover; see docs/DISK.md")
+                  + " the disk after a takeover; see docs/reference/DISK.md")
               .formatted(uri));
     }
   }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** docs/PROTOCOL.md, "Two backups", has the argument that this checks. */
+/** docs/internals/PROTOCOL.md, "Two backups", has the argument that this checks. */
 @Tag("slow")
 class ThreeReplicasTest {
   private static final int OUTPUTS = Integer.getInteger("vmft.outputs", 1);

@@ -434,7 +434,7 @@ final class Membership {
                 .orElseThrow(
                     () ->
                         new IOException(
-                            "no majority of the hosts answers; start them, or see 'If a majority is lost for good' in TROUBLESHOOTING.md"));
+                            "no majority of the hosts answers; start them, or see 'If a majority is lost for good' in docs/reference/TROUBLESHOOTING.md"));
         List<RaftPeer> members = new ArrayList<>(leader.peers());
         if (!members.removeIf(peer -> peer.getId().toString().equals(id))) {
           if (answers.containsKey(id)) {

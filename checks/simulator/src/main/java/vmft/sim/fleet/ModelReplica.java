@@ -23,9 +23,9 @@ import vmft.store.StoreException;
 import vmft.tas.TestAndSet.Verdict;
 
 /**
- * An abstract replica of docs/PROTOCOL.md: states, terms and claims. Its machine is a counter of
- * acknowledged writes, in memory and on its disk. It stands for machines without a store, whose
- * real replicas run in {@link vmft.sim.Simulation}.
+ * An abstract replica of docs/internals/PROTOCOL.md: states, terms and claims. Its machine is a
+ * counter of acknowledged writes, in memory and on its disk. It stands for machines without a
+ * store, whose real replicas run in {@link vmft.sim.Simulation}.
  */
 final class ModelReplica extends SimReplica {
   static final Duration RENEWAL = Duration.ofSeconds(5);

@@ -634,7 +634,7 @@ class FleetSimulationTest {
 
   @Test
   void protocolExplainsEachWaiverAndEachState() throws IOException {
-    String text = Files.readString(Path.of("../../docs/PROTOCOL.md"));
+    String text = Files.readString(Path.of("../../docs/internals/PROTOCOL.md"));
 
     assertThat(Waiver.values()).allMatch(it -> text.contains("| `" + it + "` |"));
     assertThat(MachineState.values()).allMatch(it -> text.contains("| `" + it + "` |"));

@@ -49,7 +49,7 @@ public final class Advice {
     }
     return Program.named(
             "no majority of the hosts answers; start vmft.service or ./vmft host on %s. Where it runs, ./vmft doctor checks names, ports and room, and its log names a failing disk."
-                + " If they are lost for good, docs/TROUBLESHOOTING.md has the steps")
+                + " If they are lost for good, docs/reference/TROUBLESHOOTING.md has the steps")
         .formatted(String.join(" and ", down));
   }
 

@@ -59,7 +59,7 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     if (blocks > 0) {
       add(
           Kind.DAMAGE,
-          "its volume on %s has %s that no other host has provided, so the guest gets I/O errors there. If a host with a copy is down, start it; otherwise see docs/VOLUMES.md",
+          "its volume on %s has %s that no other host has provided, so the guest gets I/O errors there. If a host with a copy is down, start it; otherwise see docs/reference/VOLUMES.md",
           host,
           blocks == 1 ? "a damaged block" : blocks + " damaged blocks");
     }

@@ -54,7 +54,7 @@ public record Finding(long millis, String machine, Kind kind, String what, long 
       case DAMAGED -> "%s could not repair %s.".formatted(host, what);
       case DIFFERED ->
           ("%s had %s of the volume that differed from a copy without checksums. Writes explain"
-                  + " that, and so does damage; it keeps them in replaced.img (docs/VOLUMES.md).")
+                  + " that, and so does damage; it keeps them in replaced.img (docs/reference/VOLUMES.md).")
               .formatted(host, what);
     };
   }
