@@ -15,7 +15,7 @@ import vmft.cli.Main;
 
 /**
  * Writes what a package tells about the commands: the man pages, as AsciiDoc, and the completion
- * for bash. Has the commands that the help lists, in its order, except those that need a clone.
+ * for bash. Has the commands that help --all lists, in its order, except those that need a clone.
  */
 public final class Manual {
   private static final Pattern COMMAND = Pattern.compile("(?m)^  ([a-z]+) +(\\S.*)$");
@@ -33,7 +33,7 @@ public final class Manual {
   }
 
   private static String help() throws IOException {
-    try (InputStream text = Main.class.getResourceAsStream("help.txt")) {
+    try (InputStream text = Main.class.getResourceAsStream("help-all.txt")) {
       return new String(text.readAllBytes(), UTF_8).split("\nDevelop vmft:")[0];
     }
   }

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
       "  check        Check a demo's client history for lost, stale or repeated answers.",
       "  bank         Audit the disk image of the guest bank."
     },
-    usageHelpWidth = 90, // as in help.txt
+    usageHelpWidth = 90, // as in help-all.txt
     mixinStandardHelpOptions = true)
 final class DevCommand implements Runnable {
   @Spec private CommandSpec spec;

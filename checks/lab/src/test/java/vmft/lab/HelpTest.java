@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import vmft.cli.Main;
+import vmft.cli.OptionGroups;
 
 /**
  * The help text is a file, so that the launcher can print it without Java. {@code vmft dev} lists
@@ -20,7 +23,7 @@ class HelpTest {
   @Test
   void listsEveryCommandWithTheFirstSentenceOfItsDescription() {
     StringWriter out = new StringWriter();
-    assertThat(vmft.setOut(new PrintWriter(out)).execute("--help")).isZero();
+    assertThat(vmft.setOut(new PrintWriter(out)).execute("help", "--all")).isZero();
     assertThat(vmft.execute("dev")).isZero();
     for (Map.Entry<String, CommandLine> command : vmft.getSubcommands().entrySet()) {
       CommandSpec spec = command.getValue().getCommandSpec();
@@ -32,6 +35,29 @@ class HelpTest {
             .allMatch(line -> line.length() <= 90);
       }
     }
+  }
+
+  @Test
+  void shortHelpFitsOnOneScreenAndNamesOnlyCommandsThatExist() {
+    StringWriter out = new StringWriter();
+    assertThat(vmft.setOut(new PrintWriter(out)).execute("help")).isZero();
+    List<String> lines = out.toString().lines().toList();
+
+    assertThat(lines).hasSizeLessThan(24).allMatch(line -> line.length() <= 80);
+    assertThat(lines.stream().filter(it -> it.startsWith("  ")))
+        .map(line -> line.strip().split("[ ,]", 2)[0])
+        .contains("up", "determinism")
+        .isSubsetOf(vmft.getSubcommands().keySet());
+  }
+
+  @Test
+  void everyOptionOfUpHasASubject() {
+    CommandLine up = vmft.getSubcommands().get("up");
+
+    assertThat(OptionGroups.of(up.getCommandSpec()).get("Other options"))
+        .map(OptionSpec::longestName)
+        .containsExactlyInAnyOrder("--help", "--version");
+    assertThat(up.getUsageMessage()).containsPattern("Network:\\s+--publish=");
   }
 
   @Test

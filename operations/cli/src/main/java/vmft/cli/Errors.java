@@ -53,7 +53,7 @@ final class Errors implements IParameterExceptionHandler, IExecutionExceptionHan
     }
     return command.subcommands().isEmpty()
         ? "unexpected argument '%s'; see %s --help".formatted(argument, name)
-        : Program.named("unknown command '%s'.%s ./vmft help lists all commands.")
+        : Program.named("unknown command '%s'.%s ./vmft help --all lists all commands.")
             .formatted(argument, Spelling.didYouMean(argument, command.subcommands().keySet()));
   }
 

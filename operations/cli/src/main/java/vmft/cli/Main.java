@@ -1,11 +1,7 @@
 package vmft.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Map.entry;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -16,7 +12,6 @@ import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
-import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.IVersionProvider;
@@ -186,6 +181,11 @@ public final class Main implements Callable<Integer> {
   /** Makes help readable: picocli cuts off long descriptions and repeats every option on top. */
   private static void simplifyHelp(CommandLine commandLine) {
     commandLine.getCommandSpec().usageMessage().abbreviateSynopsis(true);
+    if (List.of("up", "protect", "config").contains(commandLine.getCommandName())) {
+      commandLine
+          .getHelpSectionMap()
+          .put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, new OptionGroups());
+    }
     Map<String, CommandLine> subcommands = commandLine.getSubcommands();
     if (!subcommands.isEmpty()) {
       commandLine
@@ -212,11 +212,7 @@ public final class Main implements Callable<Integer> {
   private static final class HelpFile implements IHelpSectionRenderer {
     @Override
     public String render(Help help) {
-      try (InputStream text = Main.class.getResourceAsStream("help.txt")) {
-        return Program.named(new String(text.readAllBytes(), UTF_8));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      return HelpCommand.text("help.txt");
     }
   }
 

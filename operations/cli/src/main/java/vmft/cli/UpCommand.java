@@ -34,17 +34,19 @@ import vmft.service.ArchitectureChoice;
     description = {
       "Run a machine that survives the loss of its host.",
       "",
-      "With --detach, type it once, on a host that has the guest; '${vmft} host' does the rest."
-          + " Without it, type it on every host that shall take part: the first runs the machine,"
-          + " the second protects it, and the others are spares. On a computer without a list of"
-          + " hosts (${vmft} host init), it starts three hosts there, in the background with --detach."
+      "On a single computer, it starts three hosts there, in the background with --detach.",
+      "",
+      "In a cluster (${vmft} host init), type it once with --detach, on a host that has the guest."
+          + " Without --detach, type it on every host that shall take part: the first runs the"
+          + " machine, the second protects it, and the others are spares.",
+      ""
     },
     footer = {
       "",
       "Examples:",
       "  ${vmft} up kv",
-      "  ${vmft} up shop --package python3 --copy ./shop:/shop --volume /data:1G \\",
-      "      --publish 8080:8000 -- python3 /shop/app.py",
+      "  ${vmft} up shop --arch amd64 --package python3 --copy ./shop:/shop \\",
+      "      --volume /data:1G --publish 8080:8000 -- python3 /shop/app.py",
       "  ${vmft} up cache --container redis:8 --publish 6379:6379",
       "  ${vmft} up blog --file compose.yaml --address 192.168.1.50 --detach",
       "  ${vmft} up linux-redis-server --volume /data:1G --publish 6379:6379 --detach"

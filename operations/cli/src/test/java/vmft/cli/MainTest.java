@@ -34,7 +34,7 @@ class MainTest {
     assertThat(vmft.execute("prinary")).isEqualTo(ExitStatus.USAGE.code());
     assertThat(err.toString())
         .isEqualToIgnoringNewLines(
-            "vmft: unknown command 'prinary'. Did you mean primary? ./vmft help lists all"
+            "vmft: unknown command 'prinary'. Did you mean primary? ./vmft help --all lists all"
                 + " commands.");
   }
 
@@ -43,7 +43,7 @@ class MainTest {
     assertThat(vmft.execute("dance")).isEqualTo(ExitStatus.USAGE.code());
     assertThat(err.toString())
         .isEqualToIgnoringNewLines(
-            "vmft: unknown command 'dance'. ./vmft help lists all commands.");
+            "vmft: unknown command 'dance'. ./vmft help --all lists all commands.");
   }
 
   @Test
@@ -80,7 +80,15 @@ class MainTest {
   @Test
   void noCommandPrintsTheHelp() {
     assertThat(vmft.execute()).isEqualTo(ExitStatus.USAGE.code());
-    assertThat(err.toString()).startsWith("Usage: ./vmft").contains("Run a machine:");
+    assertThat(err.toString()).startsWith("Usage: ./vmft").contains("Try it:");
+  }
+
+  @Test
+  void helpExplainsCommandsAndSubcommands() {
+    assertThat(vmft.execute("help", "host", "init")).isZero();
+    assertThat(out.toString()).startsWith("Usage: vmft host init");
+    assertThat(vmft.execute("help", "prinary")).isEqualTo(ExitStatus.USAGE.code());
+    assertThat(err.toString()).contains("Did you mean primary?");
   }
 
   @Test

@@ -26,7 +26,7 @@ class ProgramNameTest {
   private static final List<String> EXEMPT = List.of("Program.java", "SoakExamplesCommand.java");
 
   @ParameterizedTest
-  @ValueSource(strings = {"help", "up --help", "disk copy --unknown", "unknown"})
+  @ValueSource(strings = {"help", "help --all", "up --help", "disk copy --unknown", "unknown"})
   void helpAndErrorsUseTheNameThatTheLauncherPasses(String arguments) throws IOException {
     ProcessBuilder command =
         new ProcessBuilder(JavaCommand.of(List.of(), List.of(arguments.split(" "))));

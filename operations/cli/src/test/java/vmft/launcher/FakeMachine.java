@@ -246,6 +246,7 @@ final class FakeMachine {
   private void copyLauncher() throws IOException {
     copyIntoClone("vmft");
     copyIntoClone("operations/cli/src/main/resources/vmft/cli/help.txt");
+    copyIntoClone("operations/cli/src/main/resources/vmft/cli/help-all.txt");
     copyIntoClone("tools/launcher");
   }
 

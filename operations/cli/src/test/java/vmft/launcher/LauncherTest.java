@@ -413,7 +413,9 @@ class LauncherTest {
   void helpNeitherBuildsNorInstalls() throws Exception {
     Result result = machine.vmft("--help");
     assertThat(result.exit()).isZero();
-    assertThat(result.out()).contains("./vmft COMMAND", "demo", "test", "doctor");
+    assertThat(result.out()).contains("./vmft COMMAND", "demo");
+    assertThat(result.out().lines()).hasSizeLessThan(24);
+    assertThat(machine.vmft("help", "--all").out()).contains("  test  ", "  doctor  ");
     assertThat(machine.vmft().exit()).isEqualTo(2);
   }
 
