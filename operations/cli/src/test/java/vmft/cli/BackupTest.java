@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Folders;
 
-/** Follows the section "Backups" of docs/reference/OPERATING.md on three hosts. */
+/** Follows the section "Back up and restore" of docs/reference/OPERATING.md on three hosts. */
 @Tag("end-to-end")
 class BackupTest {
   @TempDir private Path folder;
