@@ -1,5 +1,6 @@
 package vmft.demo;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -21,6 +23,13 @@ class ManualTest {
   private static final Pattern FIRST_CELL = Pattern.compile("(?m)^\\| ([^|]*)");
   private static final Pattern QUOTE = Pattern.compile("`([^`]+)`");
   private static final Pattern LITERAL = Pattern.compile("(\".*\")");
+  private static final Pattern MODULE = Pattern.compile("<module>(.*)</module>");
+
+  /** A path into the manual, with the section's title before it ('Title' in) or after it. */
+  private static final Pattern MENTION =
+      Pattern.compile(
+          "(?:['\"]([A-Z][\\w ]+)['\"] (?:in|of) )?\\b(docs/[\\w/-]+\\.\\w+|CONTRIBUTING\\.md)"
+              + "(?:, \"([A-Z][\\w ]+)\")?");
 
   @Test
   void everyLinkLeadsToAFileOrHeading() throws IOException {
@@ -47,6 +56,43 @@ class ManualTest {
   }
 
   @Test
+  void everyPageAndSectionThatASourceNamesExists() throws IOException {
+    List<Path> sources = new ArrayList<>(files("tools", ""));
+    Stream.of("vmft", "pom.xml", "examples/library/pom.xml", "examples/race/race.c")
+        .forEach(name -> sources.add(ROOT.resolve(name)));
+    for (String module : find(MODULE, Files.readString(ROOT.resolve("pom.xml"))).toList()) {
+      if (Files.isDirectory(ROOT.resolve(module + "/src"))) {
+        sources.addAll(files(module + "/src", ""));
+      }
+    }
+    List<String> mentions = new ArrayList<>();
+    List<String> broken = new ArrayList<>();
+    for (Path source : sources) {
+      String text = Files.readString(source, ISO_8859_1); // some are binary
+      if (text.contains("docs/") || text.contains("CONTRIBUTING")) {
+        String joined = text.replaceAll("\"\\s+\\+ \"", "").replaceAll("\n *\\* +", " ");
+        Matcher mention = MENTION.matcher(joined);
+        while (mention.find()) {
+          mentions.add(mention.group());
+          Path page = ROOT.resolve(mention.group(2));
+          String title = mention.group(1) != null ? mention.group(1) : mention.group(3);
+          if (!Files.exists(page) || (title != null && !anchors(page).contains(anchor(title)))) {
+            broken.add(source + ": " + mention.group());
+          }
+        }
+      }
+    }
+    assertThat(mentions).contains("'Leave a cluster' in docs/reference/OPERATING.md");
+    assertThat(broken).isEmpty();
+  }
+
+  @Test
+  void readmeLinksEveryPage() throws IOException {
+    assertThat(find(LINK, Files.readString(ROOT.resolve("README.md"))).map(ROOT::resolve).toList())
+        .containsAll(files("docs", ".md"));
+  }
+
+  @Test
   void troubleshootingQuotesOnlyMessagesThatTheCodeHas() throws IOException {
     StringBuilder messages = new StringBuilder();
     for (String module :
@@ -66,14 +112,16 @@ class ManualTest {
   }
 
   private static List<String> anchors(Path page) throws IOException {
-    return find(HEADING, Files.readString(page))
-        .map(it -> it.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-'))
-        .toList();
+    return find(HEADING, Files.readString(page)).map(ManualTest::anchor).toList();
+  }
+
+  private static String anchor(String heading) {
+    return heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-');
   }
 
   private static List<Path> files(String folder, String suffix) throws IOException {
     try (Stream<Path> all = Files.walk(ROOT.resolve(folder))) {
-      return all.filter(it -> it.toString().endsWith(suffix)).toList();
+      return all.filter(it -> it.toString().endsWith(suffix) && Files.isRegularFile(it)).toList();
     }
   }
 
