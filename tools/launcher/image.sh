@@ -135,6 +135,7 @@ ensure_guest_for() {
     " demo debian "*) [[ $arch != riscv64 ]] || ensure_guest debian --name debian-demo --package postgresql --package nginx ;;
     " demo linux "*) ensure_demo_guest --arch "$arch" ;;
     " bench "*) (run_java bench --check-options "${@:2}") >/dev/null || exit ;;& # its guests take minutes
+    " bench"*" paper "*) ensure_bench_paper "$@" ;;&
     " bench"*" programs "*) ensure_bench_programs "$@" ;;&
     " bench"*" services "* | " bench"*" replay "*) ensure_bench_services "$@" ;;&
     " bench"*" durable "*) ensure_linux_guest --package redis-server ;;&
@@ -158,6 +159,14 @@ bench_architectures() {
   for arch in riscv64 amd64; do
     [[ ! $words =~ \ --arch[\ =][^\ ]*$arch ]] || echo "$arch"
   done
+}
+
+# ensure_bench_paper ARGUMENT...
+ensure_bench_paper() {
+  local arch=amd64
+  [[ $* != *--arch* ]] || arch=$(bench_architectures "$@")
+  ensure_bench_programs --arch "$arch"
+  ensure_bench_services --arch "$arch" --only postgresql
 }
 
 # ensure_bench_programs ARGUMENT...

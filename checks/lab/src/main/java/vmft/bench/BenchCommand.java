@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -54,6 +55,8 @@ public final class BenchCommand extends Subcommand {
 
   /** What can be measured. */
   private enum Topic {
+    /** The evaluation of the paper. */
+    PAPER,
     /** Speed of a guest that computes. */
     SPIN,
     /** Speed of a guest that loads and stores. */
@@ -116,6 +119,7 @@ public final class BenchCommand extends Subcommand {
       arity = "0..*",
       paramLabel = "TOPIC",
       description = {
+        "PAPER: the paper's evaluation, beside its figures",
         "SPIN, MEMORY: speed of a computing guest",
         "IDLE: traffic on the logging channel",
         "LATENCY: delay that the output rule adds",
@@ -133,7 +137,7 @@ public final class BenchCommand extends Subcommand {
         "DURABLE: Redis with --durable, and with its own sync",
         "COST: idle hosts and machines, starts and commands",
         "NBD: the disk server, compared with nbdkit",
-        "(default: the first four)"
+        "(default: SPIN, MEMORY, IDLE and LATENCY)"
       })
   private List<Topic> topics = List.of();
 
@@ -156,7 +160,7 @@ public final class BenchCommand extends Subcommand {
       paramLabel = "NAME",
       defaultValue = "linux",
       description =
-          "Guest for LINUX, DISK, VOLUME, STREAM, COST and the boot in PROGRAMS, built by 'vmft image'"
+          "Guest for PAPER, LINUX, DISK, VOLUME, STREAM, COST and the boot in PROGRAMS, built by 'vmft image'"
               + " (default ${DEFAULT-VALUE}).")
   private String guest;
 
@@ -190,7 +194,7 @@ public final class BenchCommand extends Subcommand {
       paramLabel = "riscv64|amd64",
       split = ",",
       description =
-          "In PROGRAMS and SERVICES, measure machines of these architectures, such as riscv64,amd64 (default riscv64).")
+          "In PROGRAMS and SERVICES, measure machines of these architectures, such as riscv64,amd64 (default riscv64). PAPER takes one (default amd64).")
   private List<Architecture> architectures = List.of(Architecture.RISCV64);
 
   @Option(names = "--json", description = "Print the results as JSON.")
@@ -268,6 +272,7 @@ public final class BenchCommand extends Subcommand {
             qemuRuns,
             List.copyOf(EnumSet.copyOf(architectures)));
     switch (topic) {
+      case PAPER -> paper(bench).measure();
       case SPIN -> new SpeedBenchmark(bench, Guest.bare(images, "spin", quick)).measure();
       case MEMORY -> new SpeedBenchmark(bench, Guest.bare(images, "memory", quick)).measure();
       case CORNERS -> new SpeedBenchmark(bench, Guest.corners(images, quick)).measure();
@@ -309,11 +314,26 @@ public final class BenchCommand extends Subcommand {
     }
   }
 
+  private PaperBenchmark paper(Workbench bench) throws IOException {
+    Architecture chosen = isGiven("--arch") ? architectures.get(0) : Architecture.AMD64;
+    String arguments = "PAPER --arch " + chosen;
+    Function<String, Path> folder = name -> Guests.resolve(Guests.nameFor(name, chosen));
+    return new PaperBenchmark(
+        bench,
+        NativePackages.of(folder.apply("linux-bench"), arguments).guest(),
+        NativePackages.of(folder.apply(Service.POSTGRESQL.guestName()), arguments),
+        smallGuest(chosen));
+  }
+
+  private GuestFolder smallGuest(Architecture architecture) {
+    return GuestFolder.read(
+        LinuxBoot.guest("linux --arch " + architecture, Guests.nameFor(guest, architecture)));
+  }
+
   private Map<Architecture, Guest> bootingGuests() {
     Map<Architecture, Guest> guests = new EnumMap<>(Architecture.class);
     for (Architecture each : architectures) {
-      Path folder = LinuxBoot.guest("linux --arch " + each, Guests.nameFor(guest, each));
-      guests.put(each, Guest.linuxBoot(GuestFolder.read(folder)));
+      guests.put(each, Guest.linuxBoot(smallGuest(each)));
     }
     return guests;
   }
@@ -360,8 +380,13 @@ public final class BenchCommand extends Subcommand {
   }
 
   private void checkArchitectures(Set<Topic> chosen) {
-    if (isGiven("--arch") && !EnumSet.of(Topic.PROGRAMS, Topic.SERVICES).containsAll(chosen)) {
-      throw VmftException.badInput("--arch works only with the topics PROGRAMS and SERVICES");
+    if (isGiven("--arch")
+        && !EnumSet.of(Topic.PAPER, Topic.PROGRAMS, Topic.SERVICES).containsAll(chosen)) {
+      throw VmftException.badInput(
+          "--arch works only with the topics PAPER, PROGRAMS and SERVICES");
+    }
+    if (chosen.contains(Topic.PAPER) && architectures.size() > 1) {
+      throw VmftException.badInput("--arch: PAPER takes one architecture; run it once for each");
     }
     if (architectures.isEmpty()) {
       throw VmftException.badInput("--arch: expected riscv64, amd64 or both");

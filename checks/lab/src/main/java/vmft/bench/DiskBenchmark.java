@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import vmft.bench.Guest.Phase;
 import vmft.cluster.DiskServer;
 import vmft.setup.GuestFolder;
@@ -20,10 +21,18 @@ record DiskBenchmark(Workbench bench, GuestFolder linux, int factor) {
 
   private static final double RANDOM_MIB = 1_000 * 4 / 1_024.0;
   private static final int DISK_MIB = 64;
-  private static final String ALONE = "alone";
+  private static final String ALONE = Workbench.ALONE;
+  private static final String SEPARATE = "separate disks";
+  static final String LOGGED = "reads in the log";
+  static final String BACKUP_READS = "the backup reads";
 
   /** One section for each phase. */
   void measure() throws IOException, InterruptedException {
+    measure(List.of(ALONE, LOGGED, BACKUP_READS, SEPARATE), this::add);
+  }
+
+  void measure(List<String> contenders, BiConsumer<Phase, Map<String, Lap>> results)
+      throws IOException, InterruptedException {
     Guest guest =
         Guest.linux(
             linux,
@@ -34,10 +43,11 @@ record DiskBenchmark(Workbench bench, GuestFolder linux, int factor) {
             "random-read");
     Map<String, Workbench.Contender> all = new LinkedHashMap<>();
     all.put(ALONE, () -> run(guest, 0, "", "log"));
-    all.put("reads in the log", () -> run(guest, 1, "", "log"));
-    all.put("the backup reads", () -> run(guest, 1, "", "backup"));
-    all.put("separate disks", () -> run(guest, 1, ",mode=separate", "log"));
-    bench.compare(guest, all, this::add);
+    all.put(LOGGED, () -> run(guest, 1, "", "log"));
+    all.put(BACKUP_READS, () -> run(guest, 1, "", "backup"));
+    all.put(SEPARATE, () -> run(guest, 1, ",mode=separate", "log"));
+    all.keySet().retainAll(contenders);
+    bench.compare(guest, all, results);
   }
 
   /** The server remembers the owner of an image, so each run needs a new one. */
@@ -71,7 +81,7 @@ record DiskBenchmark(Workbench bench, GuestFolder linux, int factor) {
     laps.forEach(
         (name, lap) -> {
           sheet.add(name + " / alone, throughput", "", alone.over(lap, Lap::wallNanos));
-          sheet.add("log, " + name, "Mbit/s", lap.logBytes() * 8e3 / lap.wallNanos());
+          sheet.add("log, " + name, "Mbit/s", lap.logMbitPerSecond());
           sheet.add("log for each byte moved, " + name, "B", lap.logBytes() / (mib * (1 << 20)));
         });
   }

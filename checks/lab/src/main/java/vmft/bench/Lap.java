@@ -24,6 +24,10 @@ record Lap(long wallNanos, long cpuNanos, long processNanos, long logBytes) {
     return (double) time.applyAsLong(this) / time.applyAsLong(reference);
   }
 
+  double logMbitPerSecond() {
+    return logBytes * 8e3 / wallNanos;
+  }
+
   double mibPerSecond(double mib) {
     return mib * 1e9 / wallNanos;
   }

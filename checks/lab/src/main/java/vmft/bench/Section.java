@@ -24,9 +24,17 @@ public record Section(String title, String why, List<Figure> figures, List<Strin
    * @param unit empty for a ratio
    * @param goal always empty; scripts may read this field of the JSON, and the next one
    * @param met always true
+   * @param paper what the VMware FT paper reports for this figure, or empty
    */
   public record Figure(
-      String name, double median, double low, double high, String unit, String goal, boolean met) {
+      String name,
+      double median,
+      double low,
+      double high,
+      String unit,
+      String goal,
+      boolean met,
+      String paper) {
 
     /**
      * @param values at least one
@@ -37,12 +45,18 @@ public record Section(String title, String why, List<Figure> figures, List<Strin
       int middle = sorted.length / 2;
       double median =
           sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
-      return new Figure(name, median, sorted[0], sorted[sorted.length - 1], unit, "", true);
+      return new Figure(name, median, sorted[0], sorted[sorted.length - 1], unit, "", true, "");
+    }
+
+    Figure withPaper(String reported) {
+      return new Figure(name, median, low, high, unit, goal, met, reported);
     }
 
     String toText() {
       String spread = low == high ? "" : "(%s to %s)".formatted(number(low), number(high));
-      return "  %-50s %9s %-7s %s".formatted(name, number(median), unit, spread).stripTrailing();
+      return "  %-50s %9s %-7s %-16s %s"
+          .formatted(name, number(median), unit, spread, paper.isEmpty() ? "" : "paper: " + paper)
+          .stripTrailing();
     }
 
     /** Three significant digits, more for large numbers. */

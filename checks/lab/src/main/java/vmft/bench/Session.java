@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import vmft.bench.Transcript.Line;
 import vmft.cluster.ChildProcess;
 import vmft.cluster.ClusterException;
@@ -25,6 +24,7 @@ final class Session extends ChildProcess {
   private final List<Line> lines =
       new ArrayList<>(List.of(new Line("", new Lap(System.nanoTime(), 0, 0, 0))));
 
+  private final LongSupplier logBytes;
   private volatile LongSupplier guestCpu;
 
   /** Starts a process, which ends at the latest with the calling thread. */
@@ -43,9 +43,16 @@ final class Session extends ChildProcess {
         new ProcessBuilder(Programs.concat(WRAPPER, command)).redirectErrorStream(true),
         Path.of("/dev/null"));
     guestCpu = GuestThread.cpuNanos(pid(), thread);
-    Supplier<Lap> now =
-        () -> new Lap(System.nanoTime(), guestCpu.getAsLong(), cpuNanos(), logBytes.getAsLong());
-    read(text -> add(new Line(text.strip(), now.get())), () -> {});
+    this.logBytes = logBytes;
+    read(text -> mark(text.strip()), () -> {});
+  }
+
+  /** Adds a line with the costs so far, as if the process had printed it. */
+  void mark(String text) {
+    add(
+        new Line(
+            text,
+            new Lap(System.nanoTime(), guestCpu.getAsLong(), cpuNanos(), logBytes.getAsLong())));
   }
 
   /** From now on, the guest's CPU time is that of another process. */

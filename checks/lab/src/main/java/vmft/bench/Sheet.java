@@ -2,6 +2,7 @@ package vmft.bench;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,6 +23,7 @@ final class Sheet {
   private final String title;
   private final String why;
   private final Map<String, Series> all = new LinkedHashMap<>();
+  private final Map<String, String> papers = new HashMap<>();
   private final Set<String> notes = new LinkedHashSet<>();
 
   Sheet(String title, String why) {
@@ -69,7 +71,12 @@ final class Sheet {
 
   Figure figure(String name) {
     Series series = all.get(name);
-    return Figure.of(name, series.unit, series.toArray());
+    return Figure.of(name, series.unit, series.toArray()).withPaper(papers.getOrDefault(name, ""));
+  }
+
+  /** Prints what the paper reports beside a figure. */
+  void quotePaper(String name, String reported) {
+    papers.put(name, reported);
   }
 
   Sheet note(String note) {

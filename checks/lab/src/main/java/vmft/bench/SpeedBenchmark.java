@@ -73,7 +73,7 @@ record SpeedBenchmark(Workbench bench, Guest guest) {
   }
 
   private void enter(Map<String, Contender> all, String name, String thread, List<String> command) {
-    all.put(name, () -> bench.time(name, thread, command, guest, () -> 0));
+    all.put(name, () -> bench.time(name, thread, command, guest, () -> 0, Workbench.Client.NONE));
   }
 
   private void add(Phase phase, Map<String, Lap> laps) {

@@ -3,20 +3,16 @@ package vmft.bench;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Random;
+import java.util.function.BiConsumer;
 import vmft.bench.Guest.Phase;
-import vmft.channel.HostAndPort;
 import vmft.core.Daemon;
-import vmft.net.gateway.GatewayUplink;
-import vmft.net.netty.SwitchServer;
 import vmft.setup.GuestFolder;
-import vmft.tls.TlsSettings;
 
 /** What protection costs a guest that sends and receives a long TCP stream. */
 record StreamBenchmark(Workbench bench, GuestFolder linux, int mib) {
@@ -50,6 +46,7 @@ record StreamBenchmark(Workbench bench, GuestFolder linux, int mib) {
 
   private void pour(Socket client) throws IOException {
     byte[] block = new byte[1 << 20];
+    new Random(1).nextBytes(block); // zeros would shrink in the log
     for (int i = 0; i < mib; i++) {
       client.getOutputStream().write(block);
     }
@@ -57,15 +54,20 @@ record StreamBenchmark(Workbench bench, GuestFolder linux, int mib) {
 
   /** One section for each direction. */
   void measure() throws IOException, InterruptedException {
+    measure(this::add);
+  }
+
+  void measure(BiConsumer<Phase, Map<String, Lap>> results)
+      throws IOException, InterruptedException {
     try (ServerSocket sink = listen("sink", this::swallow);
         ServerSocket source = listen("source", this::pour)) {
       String workload =
           "stream %d %d %d".formatted(sink.getLocalPort(), source.getLocalPort(), mib);
       Guest guest = Guest.linux(linux, workload, "send", "receive");
       Map<String, Workbench.Contender> both = new LinkedHashMap<>();
-      both.put("alone", () -> run(guest, false));
-      both.put("protected", () -> run(guest, true));
-      bench.compare(guest, both, this::add);
+      both.put(Workbench.ALONE, () -> run(guest, false));
+      both.put(Workbench.PROTECTED, () -> run(guest, true));
+      bench.compare(guest, both, results);
     }
   }
 
@@ -87,14 +89,6 @@ record StreamBenchmark(Workbench bench, GuestFolder linux, int mib) {
 
   private Transcript run(Guest guest, boolean guarded) throws IOException, InterruptedException {
 
-    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    try (SwitchServer ethernet =
-            SwitchServer.start(anyPort, TlsSettings.LOCAL_ONLY, Optional.empty());
-        GatewayUplink uplink =
-            GatewayUplink.start(
-                List.of(), GatewayUplink.Site.SINGLE_SWITCH, ethernet, bench::progress)) {
-      List<String> options = List.of("--switch", HostAndPort.of(ethernet.address()).toString());
-      return guarded ? bench.runPair(guest, options, options) : bench.run(guest, options, () -> 0);
-    }
+    return bench.runOnNetwork(guest, guarded, List.of(), List.of(), Workbench.Client.NONE);
   }
 }

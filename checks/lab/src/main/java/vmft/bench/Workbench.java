@@ -3,11 +3,14 @@ package vmft.bench;
 import java.io.File;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -19,9 +22,14 @@ import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
 import vmft.cluster.DiskServer;
 import vmft.cluster.HostGroup;
+import vmft.cluster.Programs;
 import vmft.cluster.VmftProcess;
 import vmft.core.Folders;
 import vmft.event.Event;
+import vmft.net.Publication;
+import vmft.net.gateway.GatewayUplink;
+import vmft.net.netty.SwitchServer;
+import vmft.tls.TlsSettings;
 
 /**
  * What benchmarks share: a temporary folder, repetitions, their results, and ways to run a guest.
@@ -29,6 +37,10 @@ import vmft.event.Event;
 final class Workbench implements AutoCloseable {
   /** Keeps a pair together on a busy machine. */
   static final String PATIENT = "--silence-limit=3000";
+
+  // Names of contenders.
+  static final String ALONE = "alone";
+  static final String PROTECTED = "protected";
 
   private final Path folder = Files.createTempDirectory("vmft-bench");
   private final Cluster cluster = new Cluster(folder);
@@ -41,6 +53,13 @@ final class Workbench implements AutoCloseable {
   /** One way to run a guest from power-on to power-off. */
   interface Contender {
     Transcript run() throws IOException, InterruptedException;
+  }
+
+  /** What the host does with a guest before it waits for the end of the guest's phases. */
+  interface Client {
+    Client NONE = session -> {};
+
+    void use(Session session) throws IOException, InterruptedException;
   }
 
   /**
@@ -128,14 +147,38 @@ final class Workbench implements AutoCloseable {
 
   /** Serves a new {@link #randomFile}. */
   DiskServer startDisk(int mib) throws IOException, InterruptedException {
-    return cluster.startDiskServer("disk", randomFile(mib));
+    return startDisk(randomFile(mib));
+  }
+
+  DiskServer startDisk(Path image) throws IOException, InterruptedException {
+    return cluster.startDiskServer("disk", image);
+  }
+
+  /** Runs a guest, alone or as a pair, behind a switch and a gateway in this process. */
+  Transcript runOnNetwork(
+      Guest guest, boolean guarded, List<Publication> ports, List<String> options, Client client)
+      throws IOException, InterruptedException {
+    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    try (SwitchServer ethernet =
+            SwitchServer.start(anyPort, TlsSettings.LOCAL_ONLY, Optional.empty());
+        GatewayUplink uplink =
+            GatewayUplink.start(ports, GatewayUplink.Site.SINGLE_SWITCH, ethernet, progress)) {
+      List<String> all =
+          Programs.concat(options, List.of("--switch=" + HostAndPort.of(ethernet.address())));
+      return guarded ? runPair(guest, all, all, client) : run(guest, all, () -> 0, client);
+    }
   }
 
   /** Runs a guest without protection. */
   Transcript run(Guest guest, List<String> options, LongSupplier logBytes)
       throws IOException, InterruptedException {
+    return run(guest, options, logBytes, Client.NONE);
+  }
+
+  private Transcript run(Guest guest, List<String> options, LongSupplier logBytes, Client client)
+      throws IOException, InterruptedException {
     List<String> command = JavaCommand.of(List.of(), guest.arguments("run", options));
-    return time("alone", "replica", command, guest, logBytes);
+    return time(ALONE, "replica", command, guest, logBytes, client);
   }
 
   /**
@@ -144,6 +187,12 @@ final class Workbench implements AutoCloseable {
    * log is what goes over the logging channel in both directions, with framing.
    */
   Transcript runPair(Guest guest, List<String> primaryOptions, List<String> backupOptions)
+      throws IOException, InterruptedException {
+    return runPair(guest, primaryOptions, backupOptions, Client.NONE);
+  }
+
+  private Transcript runPair(
+      Guest guest, List<String> primaryOptions, List<String> backupOptions, Client client)
       throws IOException, InterruptedException {
     if (cluster.arbiter().isEmpty()) {
       cluster.startArbiter();
@@ -158,15 +207,21 @@ final class Workbench implements AutoCloseable {
     try (VmftProcess backup = cluster.start("backup", List.of(), first)) {
       backup.awaitReady(HostGroup.PATIENCE);
       LongSupplier logBytes = () -> backup.lastSample().map(Event::channelBytes).orElse(0L);
-      return time("protected", "primary", JavaCommand.of(List.of(), second), guest, logBytes);
+      return time(PROTECTED, "primary", JavaCommand.of(List.of(), second), guest, logBytes, client);
     }
   }
 
   /** Runs a process with the guest's console on stdout; see {@link Session}. */
   Transcript time(
-      String name, String thread, List<String> command, Guest guest, LongSupplier logBytes)
+      String name,
+      String thread,
+      List<String> command,
+      Guest guest,
+      LongSupplier logBytes,
+      Client client)
       throws IOException, InterruptedException {
     try (Session session = new Session(name, command, thread, logBytes)) {
+      client.use(session);
       return session.measure(guest.phases());
     }
   }

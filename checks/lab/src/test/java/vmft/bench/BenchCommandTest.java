@@ -20,6 +20,7 @@ class BenchCommandTest {
     assertRefused("bench PROGRAMS --qemu-runs 4", "--qemu-runs");
     assertRefused("bench --arch amd64", "PROGRAMS and SERVICES");
     assertRefused("bench PROGRAMS VOLUME --arch amd64", "PROGRAMS and SERVICES");
+    assertRefused("bench PAPER --arch riscv64,amd64", "one architecture");
     assertRefused("bench PROGRAMS --arch ,", "--arch");
     assertRefused("bench PROGRAMS --arch arm64", "--arch");
     assertRefused("bench SERVICES --only redis,address", "tools/lab up");

@@ -21,5 +21,6 @@ class SectionTest {
 
     assertThat(ratio.toText()).contains("0.84").endsWith("(0.80 to 0.90)");
     assertThat(Json.line(ratio)).contains("\"goal\":\"\"", "\"met\":true");
+    assertThat(ratio.withPaper("0.98").toText()).endsWith("(0.80 to 0.90)   paper: 0.98");
   }
 }
