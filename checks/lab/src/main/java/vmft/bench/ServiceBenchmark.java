@@ -123,7 +123,7 @@ record ServiceBenchmark(
       return;
     }
     try (Session server = new Session(contender, command(contender, port))) {
-      int warmUp = contender.endsWith(Lineup.VMFT) ? 8 : 2;
+      int warmUp = contender.endsWith(Lineup.VMFT) ? 20 : 2;
       ServiceClient client =
           new ServiceClient(service, packagesOf(contender), server, "127.0.0.1", port);
       client.prepare();
