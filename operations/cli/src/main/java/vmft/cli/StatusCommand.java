@@ -206,6 +206,8 @@ final class StatusCommand extends Subcommand {
       state = "is NOT PROTECTED: the process of its hosts has ended, and its ports are closed";
     } else if (machine.state().equals(Optional.of(LocalMachine.State.STARTED))) {
       state = "does NOT ANSWER: its processes have ended";
+    } else if (machine.state().equals(Optional.of(LocalMachine.State.OFF))) {
+      return Program.named("%s is STOPPED. To boot it: ./vmft start %1$s").formatted(machine.name());
     } else {
       state = "is STOPPED";
     }
