@@ -48,9 +48,65 @@ class ProcessGuideTest {
             .map(line -> line.strip().replace("1234", port))
             .toList();
     List<String> shell = after("$ ", guide);
+    assertThat(debug(shell, Programs.concat(after("(gdb) ", guide), STEPS)))
+        .containsSubsequence(
+            "the service exited with 139",
+            "(race) has got signal 11",
+            "served += strlen(settings->greeting);",
+            "Thread 2 hit Hardware watchpoint 1",
+            "settings = NULL;",
+            "wrote 8 bytes, moved by 2",
+            "back by 0",
+            "Thread 1 received signal SIGSEGV");
+  }
+
+  @Test
+  @Tag("campaign")
+  @Timeout(value = 20, unit = TimeUnit.MINUTES)
+  void gdbWalksThroughAVeryShortProcessThatForks() throws Exception {
+    int port = Cluster.freePort().port();
+    Files.writeString(
+        folder.resolve("brief.c"),
+        """
+        #include <sys/wait.h>
+        #include <unistd.h>
+        volatile int number;
+        int main(void) {
+          number = 50;
+          if (!fork()) _exit(0);
+          wait(0);
+          number = 3;
+          return *(volatile int *)0;
+        }
+        """);
+    List<String> shell =
+        List.of(
+            "gcc -g -o brief brief.c",
+            "./vmft run brief --arch amd64 --package busybox --copy ./brief:/brief --trace trace -- busybox sh -c '/brief; busybox sleep 9'",
+            "./vmft replay trace --process brief --gdb " + port,
+            "gdb-multiarch -ex 'set trust-readonly-sections'");
+    String back = "reverse-continue";
+    List<String> typed =
+        List.of("target remote :" + port, "watch number", back, back, "delete", back, "bt", "kill");
+
+    assertThat(debug(shell, typed))
+        .containsSubsequence(
+            "(brief) has got signal 11",
+            "number = 3;",
+            "number = 50;",
+            "No more reverse-execution history",
+            "ld-linux-x86-64.so.2");
+  }
+
+  /**
+   * Returns all that the commands print.
+   *
+   * @param shell the commands that compile, record, serve and start gdb
+   */
+  private String debug(List<String> shell, List<String> typed) throws Exception {
     Files.createSymbolicLink(folder.resolve("examples"), HOME.resolve("examples"));
     Files.createSymbolicLink(folder.resolve("vmft"), HOME.resolve("vmft"));
-    Files.write(folder.resolve("typed"), Programs.concat(after("(gdb) ", guide), STEPS));
+    Files.write(folder.resolve("typed"), typed);
     Files.writeString(
         folder.resolve("script"),
         """
@@ -65,16 +121,7 @@ class ProcessGuideTest {
         """
             .formatted(shell.toArray()));
 
-    assertThat(Programs.attempt("sh", "-c", "cd \"$0\" && bash script", folder.toString()).text())
-        .containsSubsequence(
-            "the service exited with 139",
-            "(race) has got signal 11",
-            "served += strlen(settings->greeting);",
-            "Thread 2 hit Hardware watchpoint 1",
-            "settings = NULL;",
-            "wrote 8 bytes, moved by 2",
-            "back by 0",
-            "Thread 1 received signal SIGSEGV");
+    return Programs.attempt("sh", "-c", "cd \"$0\" && bash script", folder.toString()).text();
   }
 
   private static List<String> after(String prompt, List<String> lines) {

@@ -193,8 +193,7 @@ public final class ReplayCommand extends Subcommand {
               }
               return code;
             }
-            replay.runTo(to.in(past));
-            return ExitStatus.OK.code();
+            return runTo(replay, to.in(past));
           }
         });
   }
@@ -229,8 +228,7 @@ public final class ReplayCommand extends Subcommand {
             .onOutput(this::show)
             .shake(shake == null ? OptionalLong.empty() : OptionalLong.of(shake))) {
       if (to != null) {
-        replay.runTo(to.in(Recording.of(trace)));
-        return ExitStatus.OK.code();
+        return runTo(replay, to.in(Recording.of(trace)));
       }
       ReplayResult result = replay.run();
       if (engine != null && !result.same()) {
@@ -238,6 +236,14 @@ public final class ReplayCommand extends Subcommand {
       }
       return report(result);
     }
+  }
+
+  private int runTo(OfflineReplay replay, long count) throws IOException {
+    boolean more = replay.runTo(count);
+    err()
+        .printf(
+            "vmft: %s at count %d%n", more ? "stopped" : "the log ends", replay.machine().count());
+    return ExitStatus.OK.code();
   }
 
   private int replayInSlices(TracedMachine machine) throws IOException, InterruptedException {

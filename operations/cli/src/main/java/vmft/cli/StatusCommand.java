@@ -207,7 +207,8 @@ final class StatusCommand extends Subcommand {
     } else if (machine.state().equals(Optional.of(LocalMachine.State.STARTED))) {
       state = "does NOT ANSWER: its processes have ended";
     } else if (machine.state().equals(Optional.of(LocalMachine.State.OFF))) {
-      return Program.named("%s is STOPPED. To boot it: ./vmft start %1$s").formatted(machine.name());
+      return Program.named("%s is STOPPED. To boot it: ./vmft start %1$s")
+          .formatted(machine.name());
     } else {
       state = "is STOPPED";
     }

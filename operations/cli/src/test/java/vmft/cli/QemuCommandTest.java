@@ -309,6 +309,7 @@ class QemuCommandTest {
                 onAmd64(
                     "-kernel bzImage -append root=/dev/sda -hda root.img -net nic,model=e1000 -net user,hostfwd=tcp::2222-:22 -device virtio-rng-pci"))
         .hasMessageEndingWith(": " + nearest);
-    assertThat(onAmd64(nearest)).contains("--disk=root.img,mode=rw", "--publish=0.0.0.0:2222:22");
+    assertThat(onAmd64(nearest + " -cpu kvm64,+smep,+smap"))
+        .contains("--disk=root.img,mode=rw", "--publish=0.0.0.0:2222:22");
   }
 }

@@ -254,10 +254,12 @@ public final class GdbServer {
   private String back(String rest) throws IOException {
     return switch (rest) {
       case "s" ->
-          report(inferior.backwards(moved == ANY ? shown : moved, stops.stops(false)), SIGTRAP);
+          report(
+              inferior.backwards(moved == ANY ? shown : moved, stops.stops(inferior.movesPages())),
+              SIGTRAP);
       case "c" ->
           destination == null
-              ? report(inferior.backwards(ANY, stops.stops(false)), SIGTRAP)
+              ? report(inferior.backwards(ANY, stops.stops(inferior.movesPages())), SIGTRAP)
               : goToDestination();
       default -> UNKNOWN;
     };

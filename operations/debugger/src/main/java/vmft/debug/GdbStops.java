@@ -69,14 +69,14 @@ final class GdbStops {
 
   /**
    * A search backwards passes over unchanged pages, which it knows by their physical addresses. So
-   * it takes virtual ones only for what is not mapped.
+   * it can do without the virtual ones of what is mapped.
    */
-  DebugStops stops(boolean forwards) {
+  DebugStops stops(boolean withVirtual) {
     List<Watchpoint> all = new ArrayList<>();
     watchpoints.forEach(
         (named, physical) -> {
           long mapped = physical.stream().mapToLong(it -> it.range().length()).sum();
-          if (forwards || mapped < named.range().length()) {
+          if (withVirtual || mapped < named.range().length()) {
             all.add(named);
           }
           all.addAll(physical);

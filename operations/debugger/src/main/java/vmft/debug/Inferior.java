@@ -35,6 +35,11 @@ interface Inferior {
 
   Stop goTo(Moment moment) throws IOException;
 
+  /** Whether an address often gets another physical page, as after a fork. */
+  default boolean movesPages() {
+    return false;
+  }
+
   /** The signal that has ended it here, by gdb's numbers. */
   default OptionalInt fatalSignal() {
     return OptionalInt.empty();

@@ -7,12 +7,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.api.Hart;
-import vmft.core.VmftException;
 import vmft.debug.Debugger.Reason;
 import vmft.debug.Debugger.Stop;
 import vmft.engine.DebugStops;
@@ -25,11 +24,8 @@ import vmft.playback.Moment;
  * its steps pass through the kernel. A thread's number is its ID less one.
  */
 final class ProcessInferior implements Inferior {
-  /** The search for a process looks at moments that are so far apart, or a tenth of the way. */
-  private static final long LEAST_STRIDE = 2_000_000;
-
-  /** The kernel notes the cause of an end within so many instructions. */
-  private static final int UNTIL_CAUSE = 100;
+  /** The kernel notes the cause of an end, or a program's first registers, within so many steps. */
+  private static final int SETTLING_STEPS = 100;
 
   /** gdb's numbers of Linux's signals from 0 on. */
   private static final int[] SIGNALS = {
@@ -43,7 +39,12 @@ final class ProcessInferior implements Inferior {
   private final Tasks tasks;
   private final long process;
   private final int id;
-  private final ProgramFiles files;
+  private final Optional<Path> disk;
+
+  /**
+   * Null until gdb asks. The search may find a process before the kernel has loaded its program.
+   */
+  private ProgramFiles files;
 
   private ProcessInferior(Debugger debugger, Tasks tasks, long process, Optional<Path> disk) {
     this.debugger = debugger;
@@ -52,8 +53,14 @@ final class ProcessInferior implements Inferior {
     this.tasks = tasks;
     this.process = process;
     this.id = tasks.id(process);
-    this.files =
-        new ProgramFiles(disk, () -> tasks.memoryOf(process), tasks.auxiliaryVector(process));
+    this.disk = disk;
+  }
+
+  private ProgramFiles files() {
+    if (files == null) {
+      files = new ProgramFiles(disk, () -> tasks.memoryOf(process), tasks.auxiliaryVector(process));
+    }
+    return files;
   }
 
   /**
@@ -62,42 +69,20 @@ final class ProcessInferior implements Inferior {
    * @param name as {@code ps} shows it, or an ID
    * @param at null for none
    * @param disk with the images of the guest's services
+   * @param notes gets a line before a long search
    */
-  static ProcessInferior attach(Debugger debugger, String name, Moment at, Optional<Path> disk)
+  static ProcessInferior attach(
+      Debugger debugger, String name, Moment at, Optional<Path> disk, Consumer<String> notes)
       throws IOException {
     debugger.goTo(at == null ? Moment.END : at);
     Tasks tasks = Tasks.of(debugger.machine());
-    long end = debugger.position().count();
-    Set<String> seen = new TreeSet<>();
-    for (long count = end;
-        count > 0 && (at == null || count == end);
-        count -= Math.max(LEAST_STRIDE, (end - count) / 10)) {
-      debugger.goTo(count);
-      List<Long> all = tasks.processes();
-      all.forEach(it -> seen.add(tasks.name(it)));
-      List<Long> found = all.stream().filter(it -> isNamed(tasks, it, name)).toList();
-      if (found.size() > 1) {
-        throw VmftException.badInput(
-            "--process: several processes are named %s; choose one of %s",
-            name, found.stream().map(tasks::id).sorted().toList());
-      }
-      if (!found.isEmpty()) {
-        ProcessInferior inferior = new ProcessInferior(debugger, tasks, found.get(0), disk);
-        if (at == null) {
-          inferior.forwards(ANY, DebugStops.NONE, any -> true);
-        }
-        return inferior;
-      }
+    ProcessSearch search = new ProcessSearch(debugger, tasks, name);
+    if (at != null) {
+      return new ProcessInferior(debugger, tasks, search.here(), disk);
     }
-    throw VmftException.badInput(
-        "--process: found no %s, but: %s. For a short process, name a moment of its life with --to",
-        name, String.join(", ", seen));
-  }
-
-  /** Linux keeps 15 letters of a name. */
-  private static boolean isNamed(Tasks tasks, long process, String name) {
-    return name.equals(Integer.toString(tasks.id(process)))
-        || tasks.name(process).equals(name.substring(0, Math.min(name.length(), 15)));
+    ProcessInferior inferior = new ProcessInferior(debugger, tasks, search.before(notes), disk);
+    inferior.forwards(ANY, DebugStops.NONE, any -> true);
+    return inferior;
   }
 
   /** One line for the user. */
@@ -113,7 +98,7 @@ final class ProcessInferior implements Inferior {
   }
 
   boolean hasFiles() {
-    return files.exist();
+    return disk.isPresent();
   }
 
   private boolean isOurs(int hart) {
@@ -233,7 +218,7 @@ final class ProcessInferior implements Inferior {
         return stop;
       }
       for (int i = 0;
-          i < UNTIL_CAUSE && tasks.isEnding(process) && tasks.exitStatus(process) == 0;
+          i < SETTLING_STEPS && tasks.isEnding(process) && tasks.exitStatus(process) == 0;
           i++) {
         debugger.step();
       }
@@ -266,7 +251,7 @@ final class ProcessInferior implements Inferior {
     }
   }
 
-  /** The history of the process begins where it gets its program. */
+  /** The history of the process begins where it is about to enter its program. */
   private Stop resumeBack(DebugStops stops, Set<Long> more, IntPredicate applies)
       throws IOException {
     Watchpoint start = tasks.onStart(process);
@@ -279,7 +264,17 @@ final class ProcessInferior implements Inferior {
       return stop;
     }
     debugger.step();
+    List<Watchpoint> entryOrEnd = List.of(tasks.onEntry(process), tasks.onEnd(process));
+    harts.forwards(ANY, new DebugStops(false, Set.of(), entryOrEnd), any -> true);
+    for (int i = 0; i < SETTLING_STEPS; i++) {
+      debugger.step();
+    }
     return new Stop(Reason.START_OF_RECORDING, stop.hart(), null);
+  }
+
+  @Override
+  public boolean movesPages() {
+    return true;
   }
 
   @Override
@@ -304,11 +299,11 @@ final class ProcessInferior implements Inferior {
 
   @Override
   public Map<String, byte[]> objects() {
-    return files.objects();
+    return files().objects();
   }
 
   @Override
   public String file(String request) throws IOException {
-    return files.answer(request);
+    return files().answer(request);
   }
 }

@@ -20,7 +20,7 @@ import vmft.machine.Machine;
 /** The threads of an amd64 Linux, by the addresses of their {@code task_struct}. */
 final class Tasks {
   private static final Set<String> STRUCTURES =
-      Set.of("task_struct", "thread_struct", "signal_struct", "mm_struct", "pcpu_hot");
+      Set.of("task_struct", "thread_struct", "signal_struct", "mm_struct", "pcpu_hot", "rq");
 
   /** A list of a hostile guest may have no end. */
   private static final int MAX_TASKS = 100_000;
@@ -82,13 +82,27 @@ final class Tasks {
     return GdbMemory.of(machine, machine.running()).read(structure + types.offset(member), length);
   }
 
-  private long ofProcessor(int hart, String member) {
+  /** The address of a variable that each processor has. */
+  private long variable(int hart, String name) {
     Amd64State state = hart(hart);
     long own =
         !isInUserMode(hart) && state.get(Reg.GS_BASE) < 0
             ? state.get(Reg.GS_BASE)
             : state.get(Reg.KERNEL_GS_BASE);
-    return word(own + types.offset("pcpu_hot"), member);
+    return own + types.offset(name);
+  }
+
+  private long ofProcessor(int hart, String member) {
+    return word(variable(hart, "pcpu_hot"), member);
+  }
+
+  /** Notices when a thread is about to give up its hart. */
+  List<Watchpoint> onSwitches() {
+    return IntStream.range(0, machine.harts().size())
+        .mapToLong(it -> physical(variable(it, "runqueues") + types.offset("rq.nr_switches")))
+        .filter(it -> machine.memory().contains(it, 1))
+        .mapToObj(it -> Watchpoint.onChange(it, 1))
+        .toList();
   }
 
   boolean isInUserMode(int hart) {
@@ -165,6 +179,11 @@ final class Tasks {
     return Watchpoint.onChange(physical(process + types.offset("task_struct.mm")), Long.BYTES);
   }
 
+  /** After that: notices when the kernel sets the address at which the program begins. */
+  Watchpoint onEntry(long process) {
+    return Watchpoint.onChange(physical(savedAt(process, Reg.RIP)), Long.BYTES);
+  }
+
   /** What the kernel has told the program at its start. */
   byte[] auxiliaryVector(long process) {
     return bytes(word(process, "task_struct.mm"), "mm_struct.saved_auxv", AUXILIARY_BYTES);
@@ -203,13 +222,16 @@ final class Tasks {
   }
 
   private long saved(long task, Reg register) {
+    return word(savedAt(task, register));
+  }
+
+  private long savedAt(long task, Reg register) {
     int any = machine.running();
     long stackBytes =
         ofProcessor(any, "pcpu_hot.top_of_stack") - word(runningOn(any), "task_struct.stack");
-    return word(
-        word(task, "task_struct.stack")
-            + stackBytes
-            - (long) Long.BYTES * (SAVED.size() - SAVED.indexOf(register)));
+    return word(task, "task_struct.stack")
+        + stackBytes
+        - (long) Long.BYTES * (SAVED.size() - SAVED.indexOf(register));
   }
 
   long systemCallEntry() {

@@ -74,7 +74,11 @@ public record TraceDebugger(
       throws IOException {
     ProcessInferior process =
         ProcessInferior.attach(
-            debugger, name, first, Optional.ofNullable(machine.files().containerDisk()));
+            debugger,
+            name,
+            first,
+            Optional.ofNullable(machine.files().containerDisk()),
+            note -> out.format("%s%n", note).flush());
     out.println(process.state());
     out.printf(
         "gdb can look at it: gdb-multiarch -ex 'set trust-readonly-sections' -ex 'target remote :%d'%s%n",
@@ -112,7 +116,8 @@ public record TraceDebugger(
       long physical = mapped == 0 && guest.memory().contains(address, 1) ? address : mapped;
       if (physical == 0) {
         throw VmftException.badInput(
-            "--last-write: expected an address in the guest's memory, found 0x%x", address);
+            "--last-write: 0x%x is no physical address of RAM, and is not mapped at the end; with --to, name a moment at which it is",
+            address);
       }
       DebugStops write = DebugStops.at(Watchpoint.onChange(physical, 1));
       if (debugger.resumeBack(write).reason() != Reason.WATCHPOINT) {

@@ -284,8 +284,8 @@ public final class QemuTranslation {
   /** A machine with fewer extensions has none, since they can be left out only together. */
   private void cpu(QemuValue value) {
     if (isAmd64()) {
-      value.ignore("model").finish();
-      notes.accept("-cpu " + value + ": the processor is always x86-64-v3");
+      notes.accept(
+          "-cpu " + value + ": the processor is always x86-64-v3, with SMEP and without SMAP");
       return;
     }
     value.allow("model", "rv64", "max");

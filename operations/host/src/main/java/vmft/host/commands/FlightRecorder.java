@@ -180,7 +180,10 @@ public final class FlightRecorder {
     return stores
         .get()
         .filter(it -> !it.others.isEmpty())
-        .map(it -> ". Or try the store on " + String.join(" or ", it.others))
+        .map(
+            it ->
+                ". On several computers, also try this command on "
+                    + String.join(" or ", it.others))
         .orElse("");
   }
 
