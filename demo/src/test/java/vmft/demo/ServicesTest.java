@@ -299,6 +299,28 @@ class ServicesTest {
   }
 
   @Test
+  @Tag("campaign")
+  void misspeltKernelSettingIsNamed() throws Exception {
+    try (UserCommand run =
+        start(
+            "run",
+            "typo",
+            "--arch=amd64",
+            "--package=busybox",
+            "--sysctl=vm.swapiness=1",
+            "--",
+            "busybox",
+            "echo",
+            "started")) {
+      awaitOutput(run, "cannot start");
+      assertThat(run.await()).isNotZero();
+      assertThat(run.out())
+          .contains("Linux has no setting vm.swapiness")
+          .doesNotContain("\nstarted");
+    }
+  }
+
+  @Test
   void containersGetNamesAndModulesAndOutliveFloodsAndLeaks() throws Exception {
     shell(TOOLS_IMAGE + "cp \"${0%/*}\"/demo/src/test/resources/needs/* .");
     try (UserCommand run =
