@@ -171,7 +171,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
                 () ->
                     VmftException.badInput(
                         Program.named(
-                            "this host has no other version of the services of %s; type this where ./vmft up %1$s has started one, or repeat that command"),
+                            "this host has no other version of the services of %s; type this where ./vmft up %1$s has started one, or repeat that command. To undo --change-arch, repeat it with the old --arch"),
                         name));
     Operator.Sources sources =
         new Operator.Sources(versions.guestOf(previous), null, Optional.empty());
