@@ -152,7 +152,8 @@ public final class BenchCommand extends Subcommand {
       names = "--repetitions",
       paramLabel = "N",
       defaultValue = "3",
-      description = "Number of runs; the median counts (default ${DEFAULT-VALUE}).")
+      description =
+          "Number of runs; the median counts (default ${DEFAULT-VALUE}; for PAPER alone, 1).")
   private int repetitions;
 
   @Option(
@@ -210,6 +211,9 @@ public final class BenchCommand extends Subcommand {
   @Override
   public Integer call() throws InterruptedException {
     Ranges.require("--repetitions", repetitions, 1, Long.MAX_VALUE);
+    if (topics.equals(List.of(Topic.PAPER)) && !isGiven("--repetitions")) {
+      repetitions = 1; // it boots eight machines
+    }
     Set<Topic> chosen = topics.isEmpty() ? Topic.COMMON : EnumSet.copyOf(topics);
     checkComparison(chosen);
     checkArchitectures(chosen);
