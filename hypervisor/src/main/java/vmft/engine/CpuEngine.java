@@ -206,6 +206,9 @@ public interface CpuEngine<S extends CpuState> extends AutoCloseable {
   /** The last value that a clock read has returned, without an offset. Also from Bus calls. */
   long lastClock();
 
+  /** Returns {@link #lastClock} to that of a checkpoint, unless the board's state includes it. */
+  default void restoreLastClock(long ticks) {}
+
   /** Frees guest RAM. */
   @Override
   void close();

@@ -677,6 +677,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     StateWriter state = new StateWriter();
     harts.save(state);
     state.putBoolean(atCheckpoint).putLong(uartSendsAt).putLong(worksAt).putLong(stepEnd);
+    state.putLong(guestTicks());
     edits.save(state);
     products.save(state);
     state(devices.save()).save(state);
@@ -716,6 +717,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     uartSendsAt = in.getLong();
     worksAt = in.getLong();
     stepEnd = in.getLong();
+    engine.restoreLastClock(in.getLong());
     edits.restore(in);
     board.reset();
     products.restore(checkpoint, in);

@@ -374,6 +374,11 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
   }
 
   @Override
+  public void restoreLastClock(long ticks) {
+    answers.setClock(ticks, 0);
+  }
+
+  @Override
   public void clearMemory() {
     checkOpen();
     contexts.forgetAll();

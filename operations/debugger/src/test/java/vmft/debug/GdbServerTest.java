@@ -32,6 +32,7 @@ class GdbServerTest {
     String output =
         look(
             "hello-amd64",
+            "monitor when",
             "break *print_all",
             "continue",
             "print $eflags",
@@ -44,8 +45,13 @@ class GdbServerTest {
             "reverse-continue",
             "print $pc - $first",
             "monitor info mem",
+            "delete",
+            "continue",
+            "reverse-continue",
+            "monitor when",
             "detach");
     assertThat(output)
+        .containsPattern("(?s)(count 0, guest time \\S+ s).*\\1")
         .containsSubsequence("Breakpoint 1, ", "$1 = [ ", "$2 = {0xffff, 0x37f, 0x1f80, 0x1, 0x0}")
         .containsPattern("\\$3 = [12]\n")
         .contains("$4 = 0", "0000000000000000-0000000100000000 0000000100000000 -rw");
