@@ -100,7 +100,7 @@ record PaperBenchmark(
     }
   }
 
-  /** The first transactions do not count, because Java's compilers still work then. */
+  /** Runs pgbench, then idles. The first transactions only warm up Java's compilers. */
   private void useDatabase(ServiceClient client) throws IOException, InterruptedException {
     Session server = client.server();
     Load load = client.service().loads().get(0);

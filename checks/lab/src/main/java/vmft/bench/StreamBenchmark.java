@@ -77,9 +77,12 @@ record StreamBenchmark(Workbench bench, GuestFolder linux, int mib) {
             "TCP stream: " + phase.name(),
             "the throughput of one connection to a program on this computer");
     sheet.note(mib + " MiB in each run");
-    Lap guarded = laps.get("protected");
+    Lap guarded = laps.get(Workbench.PROTECTED);
     laps.forEach((name, lap) -> sheet.add(name, "MiB/s", lap.mibPerSecond(mib)));
-    sheet.add("protected / alone, throughput", "", laps.get("alone").over(guarded, Lap::wallNanos));
+    sheet.add(
+        "protected / alone, throughput",
+        "",
+        laps.get(Workbench.ALONE).over(guarded, Lap::wallNanos));
     laps.forEach(
         (name, lap) ->
             sheet.add(

@@ -15,7 +15,10 @@ import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 import vmft.core.Program;
 
-/** The lists of commands are files, so that the launcher can print them before vmft is built. */
+/**
+ * {@code vmft help}. The lists of commands are files, so that the launcher can print them before
+ * vmft is built.
+ */
 @Command(
     name = "help",
     description = "List the main commands, or explain one command.",

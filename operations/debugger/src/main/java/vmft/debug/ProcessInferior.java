@@ -42,7 +42,8 @@ final class ProcessInferior implements Inferior {
   private final Optional<Path> disk;
 
   /**
-   * Null until gdb asks. The search may find a process before the kernel has loaded its program.
+   * The program and its libraries; null until gdb asks, because the search may find a process
+   * before the kernel has loaded them.
    */
   private ProgramFiles files;
 

@@ -73,7 +73,7 @@ record ProcessSearch(Debugger debugger, Tasks tasks, String name) {
     return found.stream().mapToLong(it -> it).findFirst();
   }
 
-  /** However short a process is, it gives up its hart at its end. */
+  /** The last such process that gave up a hart. Even the shortest one does that at its end. */
   private OptionalLong lastToRun() throws IOException {
     Stop stop =
         debugger.resumeBack(
