@@ -1,9 +1,12 @@
 package vmft.amd64.jit.codegen;
 
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import vmft.amd64.jit.memory.CodePage;
 
 /** The blocks of one page, and what the engine has learnt about its code. */
@@ -20,8 +23,11 @@ final class Blocks {
    */
   boolean isEntangled;
 
-  /** An offset can have a block for saved flags, and another one for unsaved flags. */
-  private final Map<Integer, Block> byKey = new HashMap<>();
+  // The blocks, sorted by their key. An offset can have one for saved flags, and another one for
+  // unsaved flags. A map would give the collector of garbage three objects for each
+  private char[] keys = new char[8];
+  private Block[] byKey = new Block[keys.length];
+  private int size;
 
   /** By offset: the slices that have ended there, or the useless faults. */
   private final Map<Integer, Integer> samples = new HashMap<>();
@@ -33,37 +39,62 @@ final class Blocks {
   }
 
   Block get(int offset, boolean saved) {
-    return byKey.get(key(offset, saved));
+    int index = Arrays.binarySearch(keys, 0, size, (char) key(offset, saved));
+    return index < 0 ? null : byKey[index];
   }
 
   void add(Block block, boolean saved) {
     starts.set(block.offset);
-    byKey.put(key(block.offset, saved), block);
+    put(key(block.offset, saved), block);
+  }
+
+  private void put(int key, Block block) {
+    int index = Arrays.binarySearch(keys, 0, size, (char) key);
+    if (index < 0) {
+      index = ~index;
+      if (size == keys.length) {
+        keys = Arrays.copyOf(keys, 2 * size);
+        byKey = Arrays.copyOf(byKey, 2 * size);
+      }
+      System.arraycopy(keys, index, keys, index + 1, size - index);
+      System.arraycopy(byKey, index, byKey, index + 1, size++ - index);
+      keys[index] = (char) key;
+    }
+    byKey[index] = block;
+  }
+
+  private Stream<Block> all() {
+    return Arrays.stream(byKey, 0, size).filter(Objects::nonNull);
   }
 
   /** Lets a block take the other kind of flags too, unless that has a block. */
   void share(Block block, boolean saved) {
-    byKey.putIfAbsent(key(block.offset, saved), block);
+    if (get(block.offset, saved) == null) {
+      add(block, saved);
+    }
   }
 
   /** The blocks that depend on any of these bytes. */
   List<Block> covering(int offset, int length) {
-    return byKey.values().stream()
+    return all()
         .filter(block -> block.from < offset + length && offset < block.to)
         .distinct()
         .toList();
   }
 
   void remove(Block block) {
-    byKey.remove(key(block.offset, true), block);
-    byKey.remove(key(block.offset, false), block);
+    for (boolean saved : List.of(true, false)) {
+      if (block.equals(get(block.offset, saved))) {
+        put(key(block.offset, saved), null);
+      }
+    }
   }
 
   /** Makes the page's translated bytes and the starts fit the blocks that are left. */
   void update(CodePage page) {
     page.translated.clear();
     starts.clear();
-    for (Block block : byKey.values()) {
+    for (Block block : all().toList()) {
       page.translated.set(block.from, block.to);
       starts.set(block.offset);
     }

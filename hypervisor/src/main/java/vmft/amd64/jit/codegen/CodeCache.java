@@ -368,5 +368,6 @@ public final class CodeCache implements Host, CodePages.Owner {
   public void close() {
     space.close();
     faultExits.free();
+    exits.free();
   }
 }

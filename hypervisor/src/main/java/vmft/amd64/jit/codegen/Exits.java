@@ -1,7 +1,8 @@
 package vmft.amd64.jit.codegen;
 
-import java.util.Arrays;
+import java.nio.IntBuffer;
 import vmft.amd64.jit.memory.CodePages;
+import vmft.engine.jit.platform.NativeMemory;
 
 /**
  * What Java has to know about each exit of generated code, by the exit's number. There are about as
@@ -27,13 +28,16 @@ public final class Exits {
   private static final int NEXT = 5;
   private static final int FIELDS = 6;
 
-  /** They take 24 bytes of the heap each. */
   private static final int MAX_EXITS = 1 << 22;
 
-  private int[] fields = new int[FIELDS << 10];
+  /** Outside the heap, where they would be copied as they grow. */
+  private final NativeMemory memory = NativeMemory.data(MAX_EXITS * FIELDS * Integer.BYTES);
+
+  private final IntBuffer fields = memory.bytes().asIntBuffer();
   private int size;
 
   void clear() {
+    memory.discard();
     size = 0;
     add(Exit.LOOKUP, CodePages.NO_PAGE, 0, 0, 0, 0);
     add(Exit.STOP, CodePages.NO_PAGE, 0, 0, 0, 0);
@@ -50,15 +54,12 @@ public final class Exits {
   /** Returns its number. */
   int add(Exit kind, int page, int offset, int uncounted, int position, int detail) {
     int at = size * FIELDS;
-    if (at == fields.length) {
-      fields = Arrays.copyOf(fields, 2 * at);
-    }
-    fields[at + KIND_AND_PAGE] = page << 8 | kind.ordinal();
-    fields[at + OFFSET] = offset;
-    fields[at + COUNTS] = uncounted & 0xffff;
-    fields[at + POSITION] = position;
-    fields[at + DETAIL] = detail;
-    fields[at + NEXT] = 0;
+    fields.put(at + KIND_AND_PAGE, page << 8 | kind.ordinal());
+    fields.put(at + OFFSET, offset);
+    fields.put(at + COUNTS, uncounted & 0xffff);
+    fields.put(at + POSITION, position);
+    fields.put(at + DETAIL, detail);
+    fields.put(at + NEXT, 0);
     return size++;
   }
 
@@ -69,24 +70,24 @@ public final class Exits {
    */
   void continueAt(int first, int position, int uncounted, int lookedUp) {
     for (int at = first * FIELDS; at < size * FIELDS; at += FIELDS) {
-      fields[at + NEXT] = position;
-      fields[at + OFFSET] |= lookedUp << 16;
-      fields[at + COUNTS] |= uncounted << 16;
+      fields.put(at + NEXT, position);
+      fields.put(at + OFFSET, fields.get(at + OFFSET) | lookedUp << 16);
+      fields.put(at + COUNTS, fields.get(at + COUNTS) | uncounted << 16);
     }
   }
 
   public Exit kind(int exit) {
-    return KINDS[fields[exit * FIELDS + KIND_AND_PAGE] & 0xff];
+    return KINDS[fields.get(exit * FIELDS + KIND_AND_PAGE) & 0xff];
   }
 
   /** The {@link CodePage#number} of the code that has the exit. */
   public int page(int exit) {
-    return fields[exit * FIELDS + KIND_AND_PAGE] >> 8;
+    return fields.get(exit * FIELDS + KIND_AND_PAGE) >> 8;
   }
 
   /** Where the guest stands, from the start of that page. */
   public int offset(int exit) {
-    int field = fields[exit * FIELDS + OFFSET];
+    int field = fields.get(exit * FIELDS + OFFSET);
     return next(exit) == 0 ? field : field & 0xffff;
   }
 
@@ -95,17 +96,17 @@ public final class Exits {
    * registers, or that register as a {@link #POINTER} into a window. 0 for nothing.
    */
   public int lookedUp(int exit) {
-    return next(exit) == 0 ? 0 : fields[exit * FIELDS + OFFSET] >> 16;
+    return next(exit) == 0 ? 0 : fields.get(exit * FIELDS + OFFSET) >> 16;
   }
 
   /** Instructions that have retired, but that the code has not subtracted yet. May be negative. */
   public int uncounted(int exit) {
-    return (short) fields[exit * FIELDS + COUNTS];
+    return (short) fields.get(exit * FIELDS + COUNTS);
   }
 
   /** The code that tries the instruction again, or the jump to link. */
   public int position(int exit) {
-    return fields[exit * FIELDS + POSITION];
+    return fields.get(exit * FIELDS + POSITION);
   }
 
   /**
@@ -113,16 +114,20 @@ public final class Exits {
    * instruction continues.
    */
   public int detail(int exit) {
-    return fields[exit * FIELDS + DETAIL];
+    return fields.get(exit * FIELDS + DETAIL);
   }
 
   /** The code of the following instruction; 0 if there is none. */
   public int next(int exit) {
-    return fields[exit * FIELDS + NEXT];
+    return fields.get(exit * FIELDS + NEXT);
   }
 
   /** As {@link #uncounted}, at {@link #next}. */
   public int uncountedAtNext(int exit) {
-    return fields[exit * FIELDS + COUNTS] >> 16;
+    return fields.get(exit * FIELDS + COUNTS) >> 16;
+  }
+
+  void free() {
+    memory.free();
   }
 }

@@ -7,21 +7,26 @@ import com.github.icedland.iced.x86.dec.DecoderError;
 import com.github.icedland.iced.x86.info.InstructionInfoFactory;
 import com.github.icedland.iced.x86.info.OpAccess;
 import com.github.icedland.iced.x86.info.UsedMemory;
-import java.util.Arrays;
 import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.memory.Ram;
 
 /** Decodes the guest's bytes. */
 public final class OpDecoder {
   private static final int CACHED = 1 << 12;
+  private static final long NOWHERE = -1;
 
   private record Known(Op op, byte[] bytes) {}
 
   private final Ram ram;
   private final InstructionInfoFactory infos = new InstructionInfoFactory();
-  private final byte[] window = new byte[Op.MAX_BYTES];
+
+  // Of the present instruction: its place, the bytes that it may have there, and its next byte
+  private long start;
+  private int room;
   private int position;
-  private int end;
+
+  /** The page in which it continues, or {@link #NOWHERE}. */
+  private long rest;
 
   private final Decoder decoder =
       new Decoder(
@@ -29,7 +34,9 @@ public final class OpDecoder {
           new CodeReader() {
             @Override
             public int readByte() {
-              return position < end ? window[position++] & 0xff : -1;
+              return position < room
+                  ? byteAt(start + position++)
+                  : rest == NOWHERE ? -1 : byteAt(rest + position++ - room);
             }
           });
 
@@ -51,51 +58,52 @@ public final class OpDecoder {
     return false;
   }
 
+  private int byteAt(long physical) {
+    return (int) ram.read(physical, 1);
+  }
+
   /** The instruction at an address in RAM; null if it continues in the next page. */
   public Op decode(long physical) {
-    fetch(physical);
-    return decodeWindow();
+    return decodeAcross(physical, NOWHERE);
   }
 
   /** As {@link #decode}, for instructions that the interpreter may meet again. */
   public Op decodeOften(long physical) {
-    fetch(physical);
     int slot = (int) (physical ^ physical >> 12) & CACHED - 1;
     Known entry = known[slot];
-    if (entry != null
-        && entry.bytes.length <= end
-        && Arrays.equals(entry.bytes, 0, entry.bytes.length, window, 0, entry.bytes.length)) {
+    if (entry != null && startsWith(physical, entry.bytes)) {
       return entry.op;
     }
-    Op op = decodeWindow();
+    Op op = decode(physical);
     if (op != null && !op.instruction.isInvalid()) {
-      known[slot] = new Known(op, Arrays.copyOf(window, op.length));
+      byte[] bytes = new byte[op.length];
+      ram.bytes.get(physical, bytes, 0, bytes.length);
+      known[slot] = new Known(op, bytes);
     }
     return op;
+  }
+
+  private boolean startsWith(long physical, byte[] bytes) {
+    boolean isEqual = bytes.length <= Mmu.room(physical);
+    for (int i = 0; isEqual && i < bytes.length; i++) {
+      isEqual = (byte) byteAt(physical + i) == bytes[i];
+    }
+    return isEqual;
   }
 
   /**
    * Decodes an instruction in two pages.
    *
-   * @param rest the start of the second one
+   * @param second the start of the second one
    */
-  public Op decodeAcross(long physical, long rest) {
-    fetch(physical);
-    ram.bytes.get(rest, window, end, Op.MAX_BYTES - end);
-    end = Op.MAX_BYTES;
-    return decodeWindow();
-  }
-
-  private void fetch(long physical) {
-    end = Math.min(Op.MAX_BYTES, Mmu.room(physical));
-    ram.bytes.get(physical, window, 0, end);
-  }
-
-  private Op decodeWindow() {
+  public Op decodeAcross(long physical, long second) {
+    start = physical;
+    room = Mmu.room(physical);
+    rest = second;
     position = 0;
     decoder.setIP(0);
     Instruction instruction = decoder.decode();
-    boolean isCut = decoder.getLastError() == DecoderError.NO_MORE_BYTES && end < Op.MAX_BYTES;
+    boolean isCut = decoder.getLastError() == DecoderError.NO_MORE_BYTES && room < Op.MAX_BYTES;
     return isCut ? null : new Op(instruction, infos);
   }
 }

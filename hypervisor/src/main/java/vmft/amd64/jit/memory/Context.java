@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.LongBuffer;
 import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.TreeMap;
@@ -169,6 +170,9 @@ public final class Context {
 
   /** The code pages that have an address here, by that address. */
   private final TreeMap<Long, CodePage> code = new TreeMap<>();
+
+  /** Some of them, by the low bits of that address. An entry may have lost it since. */
+  private final CodePage[] recentCode = new CodePage[1 << 9];
 
   /** The entries of the TLB for stores, and of {@link #OPEN_TABLES}, that may be filled. */
   private final BitSet writable = new BitSet();
@@ -388,9 +392,16 @@ public final class Context {
     return get(addressField(page.number));
   }
 
+  /** The page of code at an address if that is known without a walk, else null. */
+  CodePage findCode(long address) {
+    CodePage page = recentCode[slot(address) % recentCode.length];
+    return page != null && addressOf(page) == (address & -PAGE) ? page : null;
+  }
+
   /** Returns whether the page has lost another address. */
   boolean map(long address, CodePage page) {
     long old = addressOf(page);
+    recentCode[slot(address) % recentCode.length] = page;
     if (old != address) {
       set(addressField(page.number), address);
       code.put(address, page);
@@ -436,6 +447,7 @@ public final class Context {
   }
 
   void forgetCodePages() {
+    Arrays.fill(recentCode, null);
     code.clear();
   }
 

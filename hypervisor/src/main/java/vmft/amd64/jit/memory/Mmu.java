@@ -149,6 +149,10 @@ public final class Mmu {
 
   /** The page with the code at an address; null if it is not in RAM. */
   public CodePage codeAt(long address) {
+    CodePage known = contexts.current().findCode(address);
+    if (known != null) {
+      return known;
+    }
     long physical = physical(address, Access.FETCH);
     return isRam(physical) ? contexts.codePages.map(contexts.current(), address, physical) : null;
   }

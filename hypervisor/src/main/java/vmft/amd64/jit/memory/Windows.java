@@ -3,6 +3,7 @@ package vmft.amd64.jit.memory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import vmft.engine.jit.memory.Payoff;
 import vmft.engine.jit.memory.Ram;
 import vmft.engine.jit.memory.Window;
@@ -109,11 +110,13 @@ public final class Windows {
   /** Where a page lies if a window may have it, else -1. */
   private long physical(Context context, long page, Access type) {
     long physical = walker.peek(context, page, type);
-    boolean allowed =
-        physical >= 0
-            && physical < contexts.ramEnd
-            && (type == Access.READ || !contexts.isGuarded(physical));
-    return allowed ? physical : -1;
+    return allows(physical, type) ? physical : -1;
+  }
+
+  private boolean allows(long physical, Access type) {
+    return physical >= 0
+        && physical < contexts.ramEnd
+        && (type == Access.READ || !contexts.isGuarded(physical));
   }
 
   /**
@@ -143,12 +146,18 @@ public final class Windows {
     long lowest = Math.max(at & -reach, writable ? 0 : window.holeStart(at)) - at;
     long highest =
         Math.min((at & -reach) + reach, writable ? Long.MAX_VALUE : window.holeEnd(at)) - at;
+    // Whether the page at a distance lies at the same distance in RAM. A large one has the reach.
+    LongPredicate continues =
+        distance ->
+            allows(physical + distance, wanted)
+                && (isLarge
+                    || walker.peek(context, page + distance, wanted) == physical + distance);
     long from = 0;
-    while (from > lowest && continues(context, page, physical, from - PAGE, wanted)) {
+    while (from > lowest && continues.test(from - PAGE)) {
       from -= PAGE;
     }
     long to = PAGE;
-    while (to < highest && continues(context, page, physical, to, wanted)) {
+    while (to < highest && continues.test(to)) {
       to += PAGE;
     }
     if (writable) {
@@ -163,12 +172,6 @@ public final class Windows {
       context.payoff.giveUp();
     }
     return true;
-  }
-
-  /** Whether the page at a distance lies at the same distance in RAM. */
-  private boolean continues(Context context, long page, long physical, long distance, Access type) {
-    return physical + distance >= 0
-        && physical(context, page + distance, type) == physical + distance;
   }
 
   private void makeRoom(Context needy) {
