@@ -258,6 +258,9 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
       requestStop();
     }
     considerWindows();
+    if (cache.needsRelayout(executor.lastExit())) {
+      dropCode();
+    }
   }
 
   private void considerWindows() {

@@ -47,7 +47,7 @@ final class Executor {
   /** One hart: its registers, and what executes its instructions. */
   record Hart(Cpu cpu, Interpreter interpreter, LocalApic apic) {}
 
-  /** A position that no code has. */
+  /** A position that no code has, and an exit that no jump has. */
   private static final int NONE = 0;
 
   private final Contexts contexts;
@@ -130,12 +130,17 @@ final class Executor {
       cpu.setField(Cpu.EXIT_ADDRESS, position == NONE ? cpu.get(Reg.RIP) : expectedInRsi());
       cpu.trimCalls();
       cache.run(cpu, position == NONE ? cache.stubs.lookup : position);
-      int exit = (int) cpu.field(Cpu.EXIT);
+      int exit = lastExit();
       count = end - cpu.field(Cpu.LEFT) + exits.uncounted(exit);
       return handle(exit, count >= end);
     } catch (Fault fault) {
       return entered(interpreter.raise(fault));
     }
+  }
+
+  /** Where generated code has left. */
+  int lastExit() {
+    return (int) cpu.field(Cpu.EXIT);
   }
 
   /** See {@link Exits#lookedUp}. An entry from the jump cache expects its address. */
@@ -211,21 +216,25 @@ final class Executor {
   /**
    * Finds or translates the block at rip, and lets a jump lead there.
    *
-   * @param site of that jump, or 0
+   * @param exit of that jump, or {@link #NONE}
    * @return {@link #NONE} if only the interpreter can execute its first instruction
    */
-  private int block(CodePage page, Entry entry, int site) {
+  private int block(CodePage page, Entry entry, int exit) {
     int position = cache.find(page, offset(), entry);
     if (position != NONE) {
-      if (site != 0) {
-        cache.link(site, position);
+      if (exit != NONE) {
+        cache.link(exits.position(exit), position);
       }
       return position;
     }
     boolean crosses =
         Mmu.PAGE - offset() < Op.MAX_BYTES && decoder.decode(page.physical + offset()) == null;
     CodePage rest = crosses ? nextPage() : null;
-    return crosses && rest == null ? NONE : cache.translate(page, offset(), rest, entry, site);
+    if (crosses && rest == null) {
+      return NONE;
+    }
+    return cache.translate(
+        page, offset(), rest, entry, exit == NONE ? 0 : cache.siteForNewCode(exit));
   }
 
   /** The page after that of rip; null if finding it has outdated code, as when both are one. */
@@ -236,7 +245,7 @@ final class Executor {
   }
 
   private Outcome lookUp(long pc) {
-    int position = block(codeAt(pc), Entry.UNCHECKED, 0);
+    int position = block(codeAt(pc), Entry.UNCHECKED, NONE);
     if (position == NONE) {
       return step();
     }
@@ -246,12 +255,12 @@ final class Executor {
 
   /** Java enters code with both kinds of flags, so any entry will do for that. */
   private Outcome link(int exit, CodePage page, Entry entry) {
-    int position = block(page, entry, exits.position(exit));
+    int position = block(page, entry, exit);
     return position == NONE ? step() : continueAt(position, 0);
   }
 
   private Outcome linkFar(int exit, CodePage page) {
-    int position = block(page, Entry.SAVED_FLAGS, 0);
+    int position = block(page, Entry.SAVED_FLAGS, NONE);
     if (position == NONE) {
       return step();
     }

@@ -91,6 +91,11 @@ public final class CodeSpace {
     return Math.max(chunksEnd, exitsEnd - half) > half - RESERVE;
   }
 
+  /** Whether the jump at a site ends a lane, so that its target may replace it. */
+  public boolean isOpen(int inLane, int site) {
+    return open[inLane] && site + Integer.BYTES == ends[inLane];
+  }
+
   /**
    * Moves the assembler to a place for so many bytes, and returns it.
    *
@@ -99,7 +104,7 @@ public final class CodeSpace {
   public int begin(int inLane, int maxBytes, int site) {
     lane = inLane;
     boolean fits = ends[lane] + maxBytes <= limits[lane];
-    boolean replaces = fits && open[lane] && site + Integer.BYTES == ends[lane];
+    boolean replaces = fits && isOpen(lane, site);
     if (replaces) {
       ends[lane] -= JUMP_BYTES;
     } else if (!fits) {

@@ -62,6 +62,9 @@ public final class CodeCache implements Host, CodePages.Owner {
   /** The code of single instructions for the interpreter. */
   private final Map<Instruction, Integer> steps = new HashMap<>();
 
+  /** Where new blocks go: the lane of the code that has run last. */
+  private int lane;
+
   public CodeCache(
       NativeMemory code,
       Contexts contexts,
@@ -122,6 +125,7 @@ public final class CodeCache implements Host, CodePages.Owner {
   public void run(Cpu cpu, int position) {
     run(cpu, position, stubs.enter);
     contexts.returnedIn(cpu.field(Cpu.CONTEXT));
+    lane = cpu.depth() & CodeSpace.LANES - 1;
   }
 
   private void run(Cpu cpu, int position, int entry) {
@@ -192,7 +196,7 @@ public final class CodeCache implements Host, CodePages.Owner {
   public int translate(CodePage page, int offset, CodePage rest, Entry entry, int site) {
     Blocks blocks = blocksOf(page);
     writer.begin(page, blocks.avoided, null);
-    int first = space.begin(0, translator.read(offset, rest, blocks.starts) + SMALL_BYTES, site);
+    int first = space.begin(lane, translator.read(offset, rest, blocks.starts) + SMALL_BYTES, site);
     boolean needsFlags = translator.needsFlags();
     boolean saved = entry != Entry.UNSAVED_FLAGS || needsFlags && !page.usesWindows();
     if (saved) {
@@ -219,6 +223,28 @@ public final class CodeCache implements Host, CodePages.Owner {
     int end = x.position();
     writeApart(writer.page.usesWindows(), writer::writeColdCode);
     listener.written(code.bytes(), first, end, writer.page.usesWindows());
+  }
+
+  /**
+   * Returns the site of the jump to an exit whose target is to be translated. If that is a branch
+   * at the end of a lane, it swaps its target with the jump behind it, which new code can replace.
+   */
+  public int siteForNewCode(int exit) {
+    int branch = exits.position(exit);
+    int jump = branch + Integer.BYTES + 1;
+    int opcode = code.bytes().get(branch - 1) & 0xff;
+    if (!space.isOpen(lane, jump) || opcode >> 4 != 8 || exits.position(exit + 1) != jump) {
+      return branch;
+    }
+    code.bytes().put(branch - 1, (byte) (opcode ^ 1));
+    link(branch, jump + Integer.BYTES + code.bytes().getInt(jump));
+    exits.move(exit + 1, branch);
+    return jump;
+  }
+
+  /** A slice has ended at an exit. Returns whether all code should be dropped for its layout. */
+  public boolean needsRelayout(int exit) {
+    return space.needsRelayout(exits.position(exit));
   }
 
   /** Lets a jump lead to a position. */
@@ -310,7 +336,7 @@ public final class CodeCache implements Host, CodePages.Owner {
     writer.begin(page, blocks.avoided, loop);
     for (Block block : blocks.covering(head, 1)) {
       if (block.offset == head) {
-        int first = space.begin(0, SMALL_BYTES, 0);
+        int first = space.begin(lane, SMALL_BYTES, 0);
         loop.enter(e);
         loop.links.push(new Loop.Link(x.jump(), head, block.getsSavedFlags));
         finish(first, head, true);
@@ -331,7 +357,7 @@ public final class CodeCache implements Host, CodePages.Owner {
         link(link.site(), known);
         continue;
       }
-      int first = space.begin(0, translator.read(link.target(), null, loop.labels), link.site());
+      int first = space.begin(lane, translator.read(link.target(), null, loop.labels), link.site());
       positions.put(Blocks.key(link.target(), link.saved()), first);
       if (!translator.needsFlags()) {
         positions.put(Blocks.key(link.target(), !link.saved()), first);

@@ -109,6 +109,11 @@ public final class Exits {
     return fields.get(exit * FIELDS + POSITION);
   }
 
+  /** Another jump leads to the exit from now on. */
+  void move(int exit, int site) {
+    fields.put(exit * FIELDS + POSITION, site);
+  }
+
   /**
    * The size of an access or of a reading of the clock, or the number of the page in which an
    * instruction continues.

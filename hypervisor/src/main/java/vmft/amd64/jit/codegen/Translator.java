@@ -22,8 +22,9 @@ import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.Observer;
 
 /**
- * Translates a block: the instructions from one place on, past calls and branches, up to a jump, to
- * a place that other code leads to, or to the end of the page.
+ * Translates a block: the instructions from one place on, past calls, up to a jump or a branch, to
+ * a place that other code leads to, or to the end of the page. Only a {@link Loop}'s blocks go past
+ * branches. Elsewhere the way that the guest takes first gets its code next, and needs no jump.
  */
 final class Translator {
   private static final int MAX_INSTRUCTIONS = 48;
@@ -43,7 +44,6 @@ final class Translator {
 
   // The block that has been read
   private final List<Op> ops = new ArrayList<>();
-  private final BitSet targets = new BitSet();
   private final int[] liveBefore = new int[MAX_INSTRUCTIONS + 1];
   private int start;
   private int end;
@@ -76,7 +76,6 @@ final class Translator {
     start = offset;
     rest = continuation;
     ops.clear();
-    targets.clear();
     end = offset;
     Op op =
         rest == null
@@ -84,18 +83,15 @@ final class Translator {
             : decoder.decodeAcross(page.physical + end, rest.physical);
     while (op != null) {
       ops.add(op);
-      if (op.instruction.isJccShortOrNear()
-          && JumpCode.leadsForward(end, end + op.instruction.getNearBranch64())) {
-        targets.set((int) (end + op.instruction.getNearBranch64()));
-      }
       end += op.length;
       boolean ends =
           endsBlock(op)
               || end >= Mmu.PAGE
               || ops.size() == MAX_INSTRUCTIONS
               || known.get(end)
-              || targets.get(end)
-              || block.loop != null && block.loop.at(end) == null;
+              || (block.loop == null
+                  ? op.instruction.isJccShortOrNear()
+                  : block.loop.at(end) == null);
       op = ends ? null : decoder.decode(page.physical + end);
     }
     page.markTranslated(offset, Math.min(end, Mmu.PAGE) - offset);

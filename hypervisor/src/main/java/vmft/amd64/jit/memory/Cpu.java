@@ -118,6 +118,11 @@ public final class Cpu {
     setField(CALLS, address + CALLS_TOP);
   }
 
+  /** The calls that have not returned, as far as generated code knows. */
+  public int depth() {
+    return (int) (address + CALLS_TOP - field(CALLS)) / Long.BYTES;
+  }
+
   /** Has to precede each entry into generated code. A guest need not return from its calls. */
   public void trimCalls() {
     if (Long.compareUnsigned(address + CALLS_TOP - field(CALLS), MAX_CALLS_BYTES) > 0) {
