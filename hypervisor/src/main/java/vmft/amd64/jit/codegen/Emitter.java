@@ -116,13 +116,27 @@ final class Emitter {
     inRaxAt = 0;
   }
 
+  /** Whether the next instruction may find one of the guest's registers in rax. */
+  boolean remembersRax() {
+    return inRaxAt == x.position();
+  }
+
   // These leave the flags alone
+
+  /** Sets a register to the low half of one of the guest's. */
+  void loadLowHalf(int host, int guest) {
+    if (homes[guest] == NONE && !(guest == inRax && remembersRax())) {
+      x.memory(MOV, false, host, RBP, slot(guest));
+    } else {
+      x.registers(MOV, false, host, valueOf(guest, RAX));
+    }
+  }
 
   void loadGuest(int host, int guest) {
     if (isPointer(guest)) {
       x.memory(MOV, host, RBP, Context.STACK_OFFSET);
       x.scaledSum(host, host, STACK, 0);
-    } else if (guest == inRax && inRaxAt == x.position()) {
+    } else if (guest == inRax && remembersRax()) {
       x.move(host, RAX);
     } else if (home(guest) == NONE) {
       x.memory(MOV, host, RBP, slot(guest));
@@ -185,7 +199,10 @@ final class Emitter {
       int op, boolean wide, int register, int base, int index, int shift, int displacement) {
     boolean small = base != NONE && displacement == (byte) displacement;
     boolean none = small && displacement == 0 && (base & 7) != RBP; // lea is slow with three parts
-    x.put(0x40 | (wide ? 8 : 0) | register >> 1 & 4 | index >> 2 & 2 | Math.max(base, 0) >> 3);
+    int prefix = (wide ? 8 : 0) | register >> 1 & 4 | index >> 2 & 2 | Math.max(base, 0) >> 3;
+    if (prefix != 0) {
+      x.put(0x40 | prefix);
+    }
     if (op > 0xff) {
       x.put(op >> 8);
     }

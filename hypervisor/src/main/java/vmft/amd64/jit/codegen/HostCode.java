@@ -194,7 +194,7 @@ final class HostCode {
     } else if (wide) {
       host = e.valueOf(Emitter.number(i.getOp1Register()), host);
     } else {
-      x.registers(MOV, false, host, e.valueOf(Emitter.number(i.getOp1Register()), RAX));
+      e.loadLowHalf(host, Emitter.number(i.getOp1Register()));
     }
     e.storeGuest(to, host);
     return true;

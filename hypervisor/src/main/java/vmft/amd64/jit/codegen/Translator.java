@@ -276,12 +276,8 @@ final class Translator {
       memory.changed(isTranslated && BasicCode.isSimple(op) ? 0 : -1);
     }
     block.uncounted++;
-    if (block.exits.size() > firstExit && block.loop == null) {
-      block.e.forgetRax();
-    }
-    if (!endsBlock(op)
-        && block.loop == null
-        && block.stackDebt == 0) { // Java has no way into a loop but its head
+    // Java has no way into a loop but its head, and restores neither rax nor a part of rsp.
+    if (!endsBlock(op) && block.loop == null && block.stackDebt == 0 && !block.e.remembersRax()) {
       block.exits.continueAt(firstExit, block.x.position(), block.uncounted, memory.lookedUp);
     }
   }

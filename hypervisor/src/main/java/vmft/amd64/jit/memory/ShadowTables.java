@@ -11,8 +11,8 @@ final class ShadowTables {
   /** Each takes up to 2 KiB of the heap. So many map 32 GiB in small pages. */
   private static final int MAX_TABLES = 1 << 14;
 
-  /** Stores to a table without a walk in between; more than Linux needs for one page fault. */
-  private static final int MAX_STORES = 20;
+  /** Stores that Java sees without a walk in between; more than Linux needs for a page fault. */
+  private static final int MAX_STORES = 4;
 
   private static final int UPPER_HALF = ShadowTable.ENTRIES / 2;
 

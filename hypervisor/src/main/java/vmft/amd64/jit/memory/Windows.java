@@ -143,9 +143,8 @@ public final class Windows {
         type == Access.WRITE || !isLarge && physical(context, page, Access.WRITE) >= 0;
     Access wanted = writable ? Access.WRITE : Access.READ;
     long reach = writable && ram.isWatched() ? WATCHED_BYTES : NativeMemory.HUGE_PAGE;
-    long lowest = Math.max(at & -reach, writable ? 0 : window.holeStart(at)) - at;
-    long highest =
-        Math.min((at & -reach) + reach, writable ? Long.MAX_VALUE : window.holeEnd(at)) - at;
+    long lowest = Math.max(at & -reach, window.pieceStart(at)) - at;
+    long highest = Math.min((at & -reach) + reach, window.pieceEnd(at)) - at;
     // Whether the page at a distance lies at the same distance in RAM. A large one has the reach.
     LongPredicate continues =
         distance ->

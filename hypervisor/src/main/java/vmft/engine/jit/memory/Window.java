@@ -85,6 +85,15 @@ public final class Window {
     return entry == null ? null : entry.getValue();
   }
 
+  /** The first address of the run around this one, or else of the unmapped range. */
+  public long pieceStart(long address) {
+    return allows(address, false) ? before(address + 1).start : holeStart(address);
+  }
+
+  public long pieceEnd(long address) {
+    return allows(address, false) ? before(address + 1).end : holeEnd(address);
+  }
+
   /** The first address of the unmapped range around this one. */
   public long holeStart(long address) {
     Run run = before(address);
