@@ -145,7 +145,7 @@ public final class Windows {
     long reach = writable && ram.isWatched() ? WATCHED_BYTES : NativeMemory.HUGE_PAGE;
     long lowest = Math.max(at & -reach, window.pieceStart(at)) - at;
     long highest = Math.min((at & -reach) + reach, window.pieceEnd(at)) - at;
-    // Whether the page at a distance lies at the same distance in RAM. A large one has the reach.
+    // Whether the page at a distance lies as far away in RAM. Within a large page, each does.
     LongPredicate continues =
         distance ->
             allows(physical + distance, wanted)

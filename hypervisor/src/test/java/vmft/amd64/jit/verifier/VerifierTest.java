@@ -176,6 +176,20 @@ class VerifierTest {
   }
 
   @Test
+  void acceptsInvertedBranch() {
+    write("0f8400000000");
+    code.put(START + 1, (byte) 0x85);
+    verifier.clearing(code);
+  }
+
+  @Test
+  void rejectsInvertedBranchOfACheck() {
+    write("READ 488b0e");
+    code.put(START + check(Context.READ_TLB).indexOf("0f87") / 2 + 1, (byte) 0x86);
+    assertThatThrownBy(() -> verifier.clearing(code)).hasMessageEndingWith("has changed");
+  }
+
+  @Test
   void rejectsCheckWithAnotherMask() {
     assertThatThrownBy(() -> verify(check(Context.READ_TLB).replace("25f0ff0700", "25f0ff0f00")))
         .hasMessageEndingWith("leaves its table");
