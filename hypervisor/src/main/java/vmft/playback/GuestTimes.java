@@ -7,16 +7,23 @@ import vmft.log.Mark;
 /**
  * Converts between guest time and instruction counts. A recording knows the time at its clock marks
  * and wherever the guest has read its clock. Between two marks, the guest is taken to run evenly.
- * Each method reads the recording from its start.
+ * Each method reads the marks from their start.
  */
 public final class GuestTimes {
   private GuestTimes() {}
 
   /** The count at which guest time has reached these ticks; the largest one if it never has. */
   static long countAt(Recording recording, long ticks) throws IOException {
-    long marked = markedCountAt(recording.clock(), ticks);
+    Recording.Clock clock = recording.clock();
+    Mark before = null;
+    Mark after = clock.next();
+    while (after != null && after.ticks() < ticks) {
+      before = after;
+      after = clock.next();
+    }
+    long marked = countBetween(before, after, ticks);
     long earliest = 0;
-    Recording.Entries entries = recording.from(0);
+    Recording.Entries entries = recording.from(before == null ? 0 : before.count());
     while (entries.hasNext()) {
       var entry = entries.next();
       if (entry instanceof ClockRead read && read.ticks() < ticks) {
@@ -30,17 +37,11 @@ public final class GuestTimes {
     return Math.max(earliest, marked);
   }
 
-  private static long markedCountAt(Recording.Clock clock, long ticks) throws IOException {
-    Mark before = null;
-    for (Mark mark = clock.next(); mark != null; mark = clock.next()) {
-      if (mark.ticks() >= ticks) {
-        return before == null
-            ? mark.count()
-            : interpolate(ticks, before.ticks(), mark.ticks(), before.count(), mark.count());
-      }
-      before = mark;
+  private static long countBetween(Mark before, Mark after, long ticks) {
+    if (before == null || after == null) {
+      return after == null ? Long.MAX_VALUE : after.count();
     }
-    return Long.MAX_VALUE;
+    return interpolate(ticks, before.ticks(), after.ticks(), before.count(), after.count());
   }
 
   /** The time at which the guest has reached this count, according to the marks; 0 without any. */

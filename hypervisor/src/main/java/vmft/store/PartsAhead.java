@@ -1,6 +1,7 @@
 package vmft.store;
 
 import java.io.DataInput;
+import java.io.EOFException;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -12,6 +13,7 @@ import vmft.core.Daemon;
 import vmft.log.MalformedDataException;
 import vmft.replay.ReplayableMachine;
 import vmft.replay.ReplayableMachine.PreparedPart;
+import vmft.snapshot.SnapshotReader;
 
 /**
  * Reads and prepares the parts of one snapshot on other threads, while the caller restores earlier
@@ -31,6 +33,9 @@ final class PartsAhead implements AutoCloseable {
       Executors.newFixedThreadPool(THREADS, Daemon.threads("store-restore"));
   private final Deque<Future<PreparedPart>> ahead = new ArrayDeque<>();
 
+  /** Only for the reader's thread. */
+  private boolean hasEnded;
+
   PartsAhead(ReplayableMachine machine) {
     this.machine = machine;
   }
@@ -42,10 +47,20 @@ final class PartsAhead implements AutoCloseable {
    */
   PreparedPart next(DataInput in) throws IOException, MalformedDataException {
     while (ahead.size() < PARTS) {
-      Future<byte[]> part = reader.submit(() -> TraceCheckpoints.readPart(in));
+      Future<byte[]> part = reader.submit(() -> read(in));
       ahead.addLast(preparers.submit(() -> machine.prepare(await(part))));
     }
     return await(ahead.removeFirst());
+  }
+
+  /** What follows the end is no part, so its first bytes would give any length. */
+  private byte[] read(DataInput in) throws IOException, MalformedDataException {
+    if (hasEnded) {
+      throw new EOFException("the snapshot has ended");
+    }
+    byte[] part = TraceCheckpoints.readPart(in);
+    hasEnded = SnapshotReader.isEnd(part);
+    return part;
   }
 
   private static <T> T await(Future<T> result) throws IOException, MalformedDataException {

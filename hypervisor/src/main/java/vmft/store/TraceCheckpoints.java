@@ -13,9 +13,11 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import vmft.core.Checksum;
 import vmft.core.DurableFile;
@@ -37,14 +39,16 @@ import vmft.trace.TraceReader;
  * </pre>
  *
  * Each checkpoint consists of a head and the parts of a snapshot. The first snapshot is complete,
- * and the others have what has changed since the one before.
+ * and the others have what has changed since their {@link #base}. In format 1, that is always the
+ * one before.
  *
  * <p>The head has the position of the next log entry, the instruction count, the guest's time in
  * ticks of 100 ns, the number of console bytes taken (8 bytes each), and the CRC32C of these (4).
  */
 public final class TraceCheckpoints {
   private static final byte[] MAGIC = "vmftchkp".getBytes(US_ASCII);
-  private static final int FORMAT_VERSION = 1;
+  private static final int FORMAT_VERSION = 2;
+  private static final int RADIX = 8;
   private static final int PREAMBLE_BYTES = MAGIC.length + Integer.BYTES + Long.BYTES;
   private static final int HEAD_BYTES = 4 * Long.BYTES + Integer.BYTES;
   private static final int BUFFER_BYTES = 1 << 20;
@@ -58,8 +62,22 @@ public final class TraceCheckpoints {
   private final Path file;
   private final List<Saved> all = new ArrayList<>();
 
+  private int format;
+
   private TraceCheckpoints(Path file) {
     this.file = file;
+  }
+
+  /**
+   * The checkpoint to which another one adds its changes; both count from 0. Every eighth one leads
+   * eight back, every 64th one 64, and so on. So a restore reads few, however many there are.
+   */
+  public static int base(int number) {
+    int distance = 1;
+    while (number % (distance * RADIX) == 0 && distance < number) {
+      distance *= RADIX;
+    }
+    return number - distance;
   }
 
   public static Path beside(Path trace) {
@@ -89,7 +107,8 @@ public final class TraceCheckpoints {
     try (RandomAccessFile in = new RandomAccessFile(found.file.toFile(), "r")) {
       byte[] preamble = new byte[PREAMBLE_BYTES];
       in.readFully(preamble);
-      while (ByteBuffer.wrap(preamble).equals(preamble(trace.header()))) {
+      found.format = ByteBuffer.wrap(preamble).getInt(MAGIC.length) == 1 ? 1 : FORMAT_VERSION;
+      while (ByteBuffer.wrap(preamble).equals(preamble(found.format, trace.header()))) {
         found.all.add(next(in));
       }
     } catch (EOFException | MalformedDataException e) {
@@ -98,10 +117,10 @@ public final class TraceCheckpoints {
     return found;
   }
 
-  private static ByteBuffer preamble(TraceHeader header) {
+  private static ByteBuffer preamble(int format, TraceHeader header) {
     return ByteBuffer.allocate(PREAMBLE_BYTES)
         .put(MAGIC)
-        .putInt(FORMAT_VERSION)
+        .putInt(format)
         .putLong(header.startedAtMillis())
         .flip();
   }
@@ -145,11 +164,17 @@ public final class TraceCheckpoints {
    */
   public void restore(int number, Machine machine) throws IOException {
     try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-      for (Saved saved : all.subList(0, number + 1)) {
+      Deque<Saved> chain = new ArrayDeque<>();
+      for (int each = number; each >= 0; each = format == 1 ? each - 1 : base(each)) {
+        chain.push(all.get(each));
+      }
+      for (Saved saved : chain) {
         in.seek(saved.offset);
-        boolean complete = false;
-        while (!complete) {
-          complete = machine.restore(readPart(in));
+        try (PartsAhead parts = new PartsAhead(machine)) {
+          boolean complete = false;
+          while (!complete) {
+            complete = parts.next(in).restore();
+          }
         }
       }
       if (machine.count() != all.get(number).at.count()) {
@@ -182,13 +207,13 @@ public final class TraceCheckpoints {
       out =
           new DataOutputStream(
               new BufferedOutputStream(Channels.newOutputStream(file), BUFFER_BYTES));
-      out.write(preamble(header).array());
+      out.write(preamble(FORMAT_VERSION, header).array());
     }
 
     /**
      * Adds a checkpoint. It is durable when this method returns.
      *
-     * @param state complete in the first one, otherwise with the changes since the one before
+     * @param state complete in the first one, otherwise with the changes since its {@link #base}
      * @throws IllegalStateException if the machine has ended before it was read
      */
     public void write(LogPosition next, Checkpoint at, MachineSnapshot state) throws IOException {

@@ -10,6 +10,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +39,7 @@ class CheckpointsTest {
 
   @BeforeAll
   static void record() throws IOException {
-    trace = Recordings.recordWithCheckpoints(IMAGE, 6, folder.resolve("torture.trace"));
+    trace = Recordings.recordWithCheckpoints(IMAGE, 10, folder.resolve("torture.trace"));
     try (TraceReader reader = TraceReader.open(trace);
         OfflineReplay replay = new OfflineReplay(TestGuests.machine(IMAGE), reader)) {
       whole = replay.run();
@@ -72,7 +73,7 @@ class CheckpointsTest {
   void replayFromAnyCheckpointEndsInTheSameState() throws IOException {
     try (TraceReader reader = TraceReader.open(trace)) {
       TraceStarts starts = starts(reader);
-      assertThat(starts.counts()).hasSizeGreaterThan(4).isSorted();
+      assertThat(starts.counts()).hasSizeGreaterThan(9).isSorted();
       int last = starts.counts().size() - 1;
       for (int i : new int[] {1, last / 2, last}) {
         try (OfflineReplay replay = starts.replay(i)) {
@@ -83,6 +84,12 @@ class CheckpointsTest {
         }
       }
     }
+  }
+
+  @Test
+  void restoreReadsFewCheckpoints() {
+    assertThat(IntStream.iterate(299, each -> each >= 0, TraceCheckpoints::base))
+        .containsExactly(299, 298, 297, 296, 288, 280, 272, 264, 256, 192, 128, 64, 0);
   }
 
   @Test
@@ -133,7 +140,7 @@ class CheckpointsTest {
     Path file = TraceCheckpoints.beside(damaged);
     byte[] good = Files.readAllBytes(TraceCheckpoints.beside(trace));
     byte[] wrong = good.clone();
-    wrong[good.length / 2] ^= 1;
+    wrong[200] ^= 1; // in the first checkpoint, which all others need
     Files.write(file, wrong);
     try (TraceReader reader = TraceReader.open(damaged)) {
       TraceStarts starts = starts(reader);

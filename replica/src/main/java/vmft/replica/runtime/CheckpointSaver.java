@@ -3,6 +3,8 @@ package vmft.replica.runtime;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -27,10 +29,14 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
   /** Shorter recordings replay quickly and need no checkpoint. */
   public static final Duration FIRST = Duration.ofSeconds(2);
 
-  /**
-   * The interval between checkpoints is this fraction of the run, so an hour gets about a hundred.
-   */
+  /** The longest interval is this fraction of the run, so an idle hour gets about a hundred. */
   private static final int GROWTH = 16;
+
+  /** A busy guest gets one after so many instructions, which replay in a second or two. */
+  private static final long WORK = 500_000_000;
+
+  /** In long runs, after this fraction of all instructions. A busy hour gets about 800. */
+  private static final int WORK_GROWTH = 300;
 
   private static final long POLL_MILLIS = 50;
 
@@ -67,21 +73,28 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
 
   private void run(RunningReplica replica, Duration first) {
     long start = System.nanoTime();
-    int last = 0;
+    long lastTime = start;
+    long lastCount = 0;
+    List<Integer> snapshots = new ArrayList<>();
     TraceCheckpoints.Writer file = null;
     try {
-      Duration pause = first;
-      while (!replica.awaitEnd(pause)) {
-        Taken taken = take(replica, last);
+      while (!replica.awaitEnd(first)) {
+        long now = System.nanoTime();
+        long count = replica.status().count();
+        boolean isDue =
+            now - lastTime >= (now - start) / GROWTH
+                || count - lastCount >= Math.max(WORK, count / WORK_GROWTH);
+        int base = snapshots.isEmpty() ? 0 : snapshots.get(TraceCheckpoints.base(snapshots.size()));
+        Taken taken = isDue ? take(replica, base) : null;
         if (taken != null) {
           try (MachineSnapshot state = taken.state) {
             file = file == null ? new TraceCheckpoints.Writer(trace, header) : file;
             file.write(taken.next, taken.at, state);
-            last = state.number();
+            snapshots.add(state.number());
           }
+          lastTime = now;
+          lastCount = count;
         }
-        Duration grown = Duration.ofNanos((System.nanoTime() - start) / GROWTH);
-        pause = grown.compareTo(first) > 0 ? grown : first;
       }
     } catch (IOException e) {
       onFailure.accept("the trace gets no more checkpoints: " + TraceException.reason(e));
@@ -105,14 +118,14 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
   }
 
   /** Returns null if the machine has a backup by now, or has ended. */
-  private Taken take(RunningReplica replica, int last) throws InterruptedException {
+  private Taken take(RunningReplica replica, int since) throws InterruptedException {
     if (!replica.status().state().isUnprotected()) {
       return null;
     }
     CompletableFuture<Taken> taken = new CompletableFuture<>();
     CompletableFuture<Optional<Objection>> answer =
         replica.observe(
-            last, (at, state) -> taken.complete(new Taken(new LogPosition(entries), at, state)));
+            since, (at, state) -> taken.complete(new Taken(new LogPosition(entries), at, state)));
     boolean ended = false;
     while (!ended && !answer.isDone()) {
       try {
