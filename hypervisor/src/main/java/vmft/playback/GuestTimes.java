@@ -7,14 +7,13 @@ import vmft.log.Mark;
 /**
  * Converts between guest time and instruction counts. A recording knows the time at its clock marks
  * and wherever the guest has read its clock. Between two marks, the guest is taken to run evenly.
- * Each method reads the marks from their start.
  */
 public final class GuestTimes {
   private GuestTimes() {}
 
   /** The count at which guest time has reached these ticks; the largest one if it never has. */
   static long countAt(Recording recording, long ticks) throws IOException {
-    Recording.Clock clock = recording.clock();
+    Recording.Clock clock = recording.clockFrom(mark -> mark.ticks() < ticks);
     Mark before = null;
     Mark after = clock.next();
     while (after != null && after.ticks() < ticks) {
@@ -46,7 +45,7 @@ public final class GuestTimes {
 
   /** The time at which the guest has reached this count, according to the marks; 0 without any. */
   public static long ticksAt(Recording recording, long count) throws IOException {
-    Recording.Clock clock = recording.clock();
+    Recording.Clock clock = recording.clockFrom(mark -> mark.count() < count);
     Mark before = null;
     Mark after = clock.next();
     while (after != null && after.count() < count) {

@@ -1,6 +1,7 @@
 package vmft.playback;
 
 import java.io.IOException;
+import java.util.function.Predicate;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
 import vmft.log.Mark;
@@ -28,6 +29,11 @@ public interface Recording {
 
   /** Reads the marks of guest time. Traces of releases up to 1.1 have none. */
   Clock clock();
+
+  /** The same, but may leave out marks before the last one that is early. */
+  default Clock clockFrom(Predicate<Mark> isEarly) throws IOException {
+    return clock();
+  }
 
   /** Reads the entries from the first one with at least this instruction count. */
   Entries from(long count) throws IOException;
@@ -62,6 +68,12 @@ public interface Recording {
       @Override
       public Clock clock() {
         TraceReader.Marks marks = trace.marks();
+        return () -> marks.next(Mark.Kind.CLOCK);
+      }
+
+      @Override
+      public Clock clockFrom(Predicate<Mark> isEarly) throws IOException {
+        TraceReader.Marks marks = trace.marksFrom(Mark.Kind.CLOCK, isEarly);
         return () -> marks.next(Mark.Kind.CLOCK);
       }
 

@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.function.Predicate;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
 import vmft.log.MalformedDataException;
@@ -170,6 +171,24 @@ public final class TraceReader implements AutoCloseable {
   /** Reads the marks, in the order in which they were made. */
   public Marks marks() {
     return new Marks();
+  }
+
+  /**
+   * Reads the marks from shortly before the last early one of a kind, because a long trace has
+   * millions. Early marks have to come first.
+   */
+  public Marks marksFrom(Mark.Kind kind, Predicate<Mark> isEarly) throws IOException {
+    int early = -1;
+    for (int late = blocks.size(); late - early > 1; ) {
+      int middle = (early + late) / 2;
+      Mark mark = marks().from(middle).next(kind);
+      if (mark != null && isEarly.test(mark)) {
+        early = middle;
+      } else {
+        late = middle;
+      }
+    }
+    return early < 0 ? marks() : marks().from(early);
   }
 
   /** Reads all entries. */

@@ -109,6 +109,22 @@ class MarksTest {
   }
 
   @Test
+  void timeIsFoundInAnyPartOfALongTrace() throws IOException {
+    int seconds = 100_000;
+    try (TraceWriter writer = create()) {
+      tick(writer, 1, seconds);
+    }
+    try (TraceReader trace = TraceReader.open(file())) {
+      assertThat(trace.blocks()).hasSizeGreaterThan(3);
+      Recording recording = Recording.of(trace);
+      for (long second = 1; second <= seconds; second += 9_999) {
+        assertThat(Moment.parse(second + "s").in(recording)).isEqualTo(second * 100);
+        assertThat(GuestTimes.ticksAt(recording, second * 100 + 50)).isEqualTo(second * SECOND + 5);
+      }
+    }
+  }
+
+  @Test
   void resumedTraceForgetsTheTimesOfDroppedEntries() throws IOException {
     try (TraceWriter writer = create()) {
       tick(writer, 1, 6);

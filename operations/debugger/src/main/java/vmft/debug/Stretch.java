@@ -19,6 +19,9 @@ final class Stretch implements AutoCloseable {
   /** Instructions between two checkpoints of a short recording: some 10 ms. */
   private static final long FIRST_INTERVAL = 1 << 22;
 
+  /** So many intervals may lie between checkpoints on the way to a distant goal. */
+  private static final int MAX_STRIDE = 8;
+
   private static final int MAX_CHECKPOINTS = 400;
 
   private final OfflineReplay replay;
@@ -74,14 +77,16 @@ final class Stretch implements AutoCloseable {
   /**
    * Replays up to the next checkpoint, or as far as the guest has been recorded.
    *
+   * @param goal the count at which the debugger wants to look
    * @return false if all of it has been replayed
    */
-  boolean advance() throws IOException {
+  boolean advance(long goal) throws IOException {
     if (complete) {
       return false;
     }
     MachineCheckpoint last = checkpoints.lastEntry().getValue();
-    long target = Math.min(last.count() + interval, end);
+    long stride = Math.min(Math.max(interval, (goal - last.count()) / 4), MAX_STRIDE * interval);
+    long target = Math.min(last.count() + stride, end);
     try {
       complete = !runTo(replay, target);
     } catch (DivergenceException e) {

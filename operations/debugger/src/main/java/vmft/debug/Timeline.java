@@ -100,7 +100,7 @@ final class Timeline implements History {
 
   @Override
   public boolean advance(long count) throws IOException {
-    return at(count).advance();
+    return at(count).advance(count);
   }
 
   @Override
