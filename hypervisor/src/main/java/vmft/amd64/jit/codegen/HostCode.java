@@ -19,7 +19,6 @@ import com.github.icedland.iced.x86.OpKind;
 import com.github.icedland.iced.x86.Register;
 import vmft.amd64.jit.isa.InstructionSet.Kind;
 import vmft.amd64.jit.isa.Op;
-import vmft.engine.jit.platform.X86Assembler;
 
 /**
  * Encodes an instruction of the guest anew. It gets the host's registers for the guest's, and one
@@ -32,7 +31,6 @@ final class HostCode {
 
   private final BlockWriter block;
   private final Emitter e;
-  private final X86Assembler x;
 
   // Of the present instruction; sets of the guest's registers
   private int named;
@@ -47,7 +45,6 @@ final class HostCode {
   HostCode(BlockWriter block) {
     this.block = block;
     this.e = block.e;
-    this.x = e.x;
   }
 
   /** The instruction as it is encoded, but with the guest's registers. */
