@@ -33,7 +33,7 @@ final class PartsAhead implements AutoCloseable {
       Executors.newFixedThreadPool(THREADS, Daemon.threads("store-restore"));
   private final Deque<Future<PreparedPart>> ahead = new ArrayDeque<>();
 
-  /** Only for the reader's thread. */
+  /** Whether the last part has been read. Only for the reader's thread. */
   private boolean hasEnded;
 
   PartsAhead(ReplayableMachine machine) {
@@ -53,7 +53,7 @@ final class PartsAhead implements AutoCloseable {
     return await(ahead.removeFirst());
   }
 
-  /** What follows the end is no part, so its first bytes would give any length. */
+  /** Reads a part, but none behind the last: those bytes could give any length. */
   private byte[] read(DataInput in) throws IOException, MalformedDataException {
     if (hasEnded) {
       throw new EOFException("the snapshot has ended");

@@ -48,7 +48,10 @@ import vmft.trace.TraceReader;
 public final class TraceCheckpoints {
   private static final byte[] MAGIC = "vmftchkp".getBytes(US_ASCII);
   private static final int FORMAT_VERSION = 2;
+
+  /** The factor between the distances of {@link #base}. It is part of the format. */
   private static final int RADIX = 8;
+
   private static final int PREAMBLE_BYTES = MAGIC.length + Integer.BYTES + Long.BYTES;
   private static final int HEAD_BYTES = 4 * Long.BYTES + Integer.BYTES;
   private static final int BUFFER_BYTES = 1 << 20;
@@ -62,6 +65,7 @@ public final class TraceCheckpoints {
   private final Path file;
   private final List<Saved> all = new ArrayList<>();
 
+  /** The version that the file has. */
   private int format;
 
   private TraceCheckpoints(Path file) {

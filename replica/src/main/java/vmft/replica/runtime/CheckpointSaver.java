@@ -32,11 +32,11 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
   /** The longest interval is this fraction of the run, so an idle hour gets about a hundred. */
   private static final int GROWTH = 16;
 
-  /** A busy guest gets one after so many instructions, which replay in a second or two. */
-  private static final long WORK = 500_000_000;
+  /** The interval of a busy guest. So many instructions replay in a second or two. */
+  private static final long INTERVAL_INSTRUCTIONS = 500_000_000;
 
-  /** In long runs, after this fraction of all instructions. A busy hour gets about 800. */
-  private static final int WORK_GROWTH = 300;
+  /** That interval grows to this fraction of all instructions, so a busy hour gets about 800. */
+  private static final int INSTRUCTIONS_DIVISOR = 300;
 
   private static final long POLL_MILLIS = 50;
 
@@ -83,7 +83,8 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
         long count = replica.status().count();
         boolean isDue =
             now - lastTime >= (now - start) / GROWTH
-                || count - lastCount >= Math.max(WORK, count / WORK_GROWTH);
+                || count - lastCount
+                    >= Math.max(INTERVAL_INSTRUCTIONS, count / INSTRUCTIONS_DIVISOR);
         int base = snapshots.isEmpty() ? 0 : snapshots.get(TraceCheckpoints.base(snapshots.size()));
         Taken taken = isDue ? take(replica, base) : null;
         if (taken != null) {

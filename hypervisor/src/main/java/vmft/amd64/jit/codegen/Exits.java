@@ -30,7 +30,7 @@ public final class Exits {
 
   private static final int MAX_EXITS = 1 << 22;
 
-  /** Outside the heap, where they would be copied as they grow. */
+  /** The fields of all exits. In the heap, they would be copied as they grow. */
   private final NativeMemory memory = NativeMemory.data(MAX_EXITS * FIELDS * Integer.BYTES);
 
   private final IntBuffer fields = memory.bytes().asIntBuffer();

@@ -171,7 +171,7 @@ public final class Context {
   /** The code pages that have an address here, by that address. */
   private final TreeMap<Long, CodePage> code = new TreeMap<>();
 
-  /** Some of them, by the low bits of that address. An entry may have lost it since. */
+  /** Code pages by the low bits of their address. A page may have lost that address since. */
   private final CodePage[] recentCode = new CodePage[1 << 9];
 
   /** The entries of the TLB for stores, and of {@link #OPEN_TABLES}, that may be filled. */

@@ -130,7 +130,7 @@ public final class Verifier implements CodeListener {
       }
       Instruction now = decoder(code, at, piece.end).decode();
       if (now.isJccNear() && !marks.guarded.get(at) && shape(now) != piece.shapes[k]) {
-        now.negateConditionCode(); // no check rests on it, so it may swap its ways
+        now.negateConditionCode(); // an inverted branch, on which no check rests
       }
       if (redirected.get(at) ? !now.isJmpNear() : shape(now) != piece.shapes[k]) {
         throw new Rejection(now, "has changed");

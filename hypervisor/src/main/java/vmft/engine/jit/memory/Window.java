@@ -90,6 +90,7 @@ public final class Window {
     return allows(address, false) ? before(address + 1).start : holeStart(address);
   }
 
+  /** The end of the same piece. */
   public long pieceEnd(long address) {
     return allows(address, false) ? before(address + 1).end : holeEnd(address);
   }
