@@ -50,9 +50,18 @@ public final class LoopDisk implements AutoCloseable {
     }
   }
 
-  /** Empties the page cache, as a reboot does. All files must be closed. */
-  public void remount() throws IOException {
-    require("umount \"$2\" && mount -o loop \"$1\" \"$2\"");
+  /**
+   * What a file would have after a reboot. It reads past the page cache, because any process can
+   * make an unmount fail.
+   */
+  public static byte[] readFromDisk(Path file) throws IOException {
+    Process dd =
+        new ProcessBuilder("dd", "if=" + file, "iflag=direct", "bs=1M", "status=none").start();
+    byte[] bytes = dd.getInputStream().readAllBytes();
+    if (dd.onExit().join().exitValue() != 0) {
+      throw new IOException(new String(dd.getErrorStream().readAllBytes(), ISO_8859_1));
+    }
+    return bytes;
   }
 
   @Override

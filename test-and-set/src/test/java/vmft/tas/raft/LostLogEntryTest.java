@@ -38,10 +38,10 @@ class LostLogEntryTest {
       }
       assertThat(logIn(first)).contains(WINNER);
       disk.lose(WINNER.getBytes(ISO_8859_1));
+      assertThat(logIn(first)).doesNotContain(WINNER);
 
       start("t1", first).close();
 
-      disk.remount();
       assertThat(logIn(first)).contains(WINNER);
     }
   }
@@ -54,7 +54,7 @@ class LostLogEntryTest {
     StringBuilder log = new StringBuilder();
     try (Stream<Path> files = Files.walk(replica)) {
       for (Path file : files.filter(it -> it.toString().contains("/log_")).toList()) {
-        log.append(Files.readString(file, ISO_8859_1));
+        log.append(new String(LoopDisk.readFromDisk(file), ISO_8859_1));
       }
     }
     return log.toString();

@@ -69,8 +69,9 @@ class LyingPageCacheTest {
   }
 
   private void assertDiskHasTheData(Path path) throws IOException {
-    disk.remount();
-    assertThat(Arrays.mismatch(Files.readAllBytes(path), data)).as("first wrong byte").isNegative();
+    assertThat(Arrays.mismatch(LoopDisk.readFromDisk(path), data))
+        .as("first wrong byte")
+        .isNegative();
   }
 
   /** A volume as a replica has opened it. */
