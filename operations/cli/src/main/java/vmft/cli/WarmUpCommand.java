@@ -23,10 +23,12 @@ import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.core.Folders;
 import vmft.core.FreePorts;
+import vmft.machine.Architecture;
 import vmft.net.netty.AttachedHost;
 import vmft.net.netty.SwitchServer;
 import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
+import vmft.setup.Engine;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
 import vmft.tls.CertificateAuthority;
@@ -86,6 +88,7 @@ final class WarmUpCommand implements Callable<Integer> {
       try {
         return IntStream.of(
                 run("run", GUEST, "--json", "--console", folder.resolve("alone").toString()),
+                runAmd64(folder),
                 debug(folder),
                 failOver(group, HostAndPort.of(ethernet.address()).toString(), folder))
             .max()
@@ -110,6 +113,13 @@ final class WarmUpCommand implements Callable<Integer> {
     MacAddress mac = new MacAddress(0x02_00_00_00_00_00L + number);
     Ipv4Address address = Ipv4Address.parse("10.0.2." + number);
     return AttachedHost.attach(ethernet.address(), tls, mac, address, TIMEOUT);
+  }
+
+  /** A host that cannot run it still gets its archive. */
+  private static int runAmd64(Path folder) {
+    return Engine.obstacleTo(Architecture.AMD64).isPresent()
+        ? ExitStatus.OK.code()
+        : run("run", GUEST, "--arch", "amd64", "--console", folder.resolve("amd64").toString());
   }
 
   /** Sends what gdb sends to look at a guest, step it and let it run to its end. */
