@@ -56,7 +56,7 @@ final class Relayout {
       return false;
     }
     settled = 0;
-    patience = Math.min(2 * patience, MAX_PATIENCE);
+    patience = Math.min(8 * patience, MAX_PATIENCE);
     neededBytes = -1;
     return true;
   }

@@ -31,7 +31,7 @@ class RelayoutTest {
   void settledServiceIsTranslatedAgainOnceAndLaterEachTime() {
     assertThat(run(1000, 0)).containsExactly(2);
     bytes *= 2;
-    assertThat(run(1000, 0)).containsExactly(4);
+    assertThat(run(1000, 0)).containsExactly(16);
   }
 
   @Test
