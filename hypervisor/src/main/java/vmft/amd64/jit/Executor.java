@@ -245,11 +245,12 @@ final class Executor {
   }
 
   private Outcome lookUp(long pc) {
-    int position = block(codeAt(pc), Entry.UNCHECKED, NONE);
+    CodePage page = codeAt(pc);
+    int position = block(page, Entry.UNCHECKED, NONE);
     if (position == NONE) {
       return step();
     }
-    contexts.current().rememberJump(pc, cache.address(position));
+    contexts.current().rememberJump(pc, page, cache.address(position));
     return continueAt(position, 0);
   }
 

@@ -282,9 +282,14 @@ final class Emitter {
 
   /** Sets rax to the place in the jump cache for the target in rsi. Changes the flags. */
   void hashTarget() {
-    x.registers(0x69, false, RAX, RSI); // imul
+    hash(RSI, Context.JUMP_BITS);
+  }
+
+  /** Sets rax to a hash of a register's low half. Changes the flags. */
+  void hash(int register, int bits) {
+    x.registers(0x69, false, RAX, register); // imul
     x.word(Context.JUMP_HASH);
-    x.shift(SHR, false, RAX, Integer.SIZE - Context.JUMP_BITS);
+    x.shift(SHR, false, RAX, Integer.SIZE - bits);
   }
 
   /** Continues at the code for the target in rsi, or calls it. Changes the flags. */

@@ -31,7 +31,7 @@ public final class Exits {
   private static final int MAX_EXITS = 1 << 22;
 
   /** The fields of all exits. In the heap, they would be copied as they grow. */
-  private final NativeMemory memory = NativeMemory.data(MAX_EXITS * FIELDS * Integer.BYTES);
+  private final NativeMemory memory = NativeMemory.huge(MAX_EXITS * FIELDS * Integer.BYTES);
 
   private final IntBuffer fields = memory.bytes().asIntBuffer();
   private int size;

@@ -36,6 +36,7 @@ import com.github.icedland.iced.x86.MemoryOperand;
 import com.github.icedland.iced.x86.Register;
 import java.util.stream.IntStream;
 import vmft.amd64.Bits;
+import vmft.amd64.PageEntry;
 import vmft.amd64.Reg;
 import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.Cpu;
@@ -161,15 +162,23 @@ public final class Stubs {
     return forStack;
   }
 
-  /** Takes the target's code from {@link Context#RIVALS}, unless that is what has just failed. */
+  /** Takes the target's code from {@link Context#PLACES}, unless that is what has just failed. */
   private void writeSecondLook() {
+    x.push(RCX);
     x.move(RAX, RSI);
-    x.immediate(AND_I, false, RAX, Context.RIVAL_ENTRIES - 1);
+    x.shift(SHR, false, RAX, PageEntry.PAGE_SHIFT);
+    x.immediate(AND_I, false, RAX, Context.RECENT_PAGES - 1);
+    x.move(RCX, RSI);
+    x.immediate(AND_I, false, RCX, Mmu.PAGE - 1);
+    e.scaled(OR, false, RCX, RBP, RAX, 2, Context.RECENT_CODE);
+    e.hash(RCX, Context.PLACE_BITS);
     x.registers(ADD, false, RAX, RAX);
-    e.scaled(CMP, true, RSI, RBP, RAX, 3, Context.RIVALS);
+    e.scaled(CMP, true, RCX, RBP, RAX, 3, Context.PLACES);
+    e.scaled(MOV, true, RAX, RBP, RAX, 3, Context.PLACES + Long.BYTES);
+    x.pop(RCX);
     int unknown = x.jumpIf(NOT_EQUAL);
     x.push(RCX);
-    e.scaled(MOV, true, RCX, RBP, RAX, 3, Context.RIVALS + Long.BYTES);
+    x.move(RCX, RAX);
     e.hashTarget();
     e.scaled(CMP, true, RCX, RBP, RAX, 3, Context.JUMPS);
     e.scaled(STORE, true, RCX, RBP, RAX, 3, Context.JUMPS);

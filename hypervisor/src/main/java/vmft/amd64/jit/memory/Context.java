@@ -92,17 +92,25 @@ public final class Context {
   public static final int JUMP_HASH = 0x9e3779b1;
 
   /**
-   * A second jump cache, for targets that take each other's place in the first. By their low bits:
-   * the target, and its code.
+   * By the low bits of a page's address: the {@link CodePage#number} that has had it last, shifted
+   * as a page's address is.
    */
-  public static final int RIVALS = JUMPS + (Long.BYTES << JUMP_BITS);
+  public static final int RECENT_CODE = JUMPS + (Long.BYTES << JUMP_BITS);
 
-  public static final int RIVAL_ENTRIES = 1 << 10;
+  public static final int RECENT_PAGES = 1 << 11;
+
+  /**
+   * A second jump cache, which outlives a process. By a hash of the target's place, which is its
+   * offset plus the entry in {@link #RECENT_CODE}: that place, and its code.
+   */
+  public static final int PLACES = RECENT_CODE + Integer.BYTES * RECENT_PAGES;
+
+  public static final int PLACE_BITS = 12;
 
   // An entry of a TLB has the guest's address of a page, and then the host's.
   public static final int TLB_ENTRIES = 1 << 15;
   public static final int TLB_ENTRY_BYTES = 16;
-  public static final int READ_TLB = RIVALS + 2 * Long.BYTES * RIVAL_ENTRIES;
+  public static final int READ_TLB = PLACES + (2 * Long.BYTES << PLACE_BITS);
   public static final int WRITE_TLB = READ_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES;
 
   /**
@@ -172,7 +180,7 @@ public final class Context {
   private final TreeMap<Long, CodePage> code = new TreeMap<>();
 
   /** Code pages by the low bits of their address. A page may have lost that address since. */
-  private final CodePage[] recentCode = new CodePage[1 << 9];
+  private final CodePage[] recentCode = new CodePage[RECENT_PAGES];
 
   /** The entries of the TLB for stores, and of {@link #OPEN_TABLES}, that may be filled. */
   private final BitSet writable = new BitSet();
@@ -394,14 +402,15 @@ public final class Context {
 
   /** The page of code at an address if that is known without a walk, else null. */
   CodePage findCode(long address) {
-    CodePage page = recentCode[slot(address) % recentCode.length];
+    CodePage page = recentCode[slot(address) % RECENT_PAGES];
     return page != null && addressOf(page) == (address & -PAGE) ? page : null;
   }
 
   /** Returns whether the page has lost another address. */
   boolean map(long address, CodePage page) {
     long old = addressOf(page);
-    recentCode[slot(address) % recentCode.length] = page;
+    recentCode[slot(address) % RECENT_PAGES] = page;
+    bytes.putInt(RECENT_CODE + slot(address) % RECENT_PAGES * Integer.BYTES, page.number * PAGE);
     if (old != address) {
       set(addressField(page.number), address);
       code.put(address, page);
@@ -427,11 +436,12 @@ public final class Context {
     return code.subMap(start, true, start + ((1L << shift) - 1), true);
   }
 
-  public void rememberJump(long target, long hostCode) {
+  public void rememberJump(long target, CodePage page, long hostCode) {
     set(JUMPS + ((int) target * JUMP_HASH >>> Integer.SIZE - JUMP_BITS) * Long.BYTES, hostCode);
-    int rival = RIVALS + ((int) target & RIVAL_ENTRIES - 1) * 2 * Long.BYTES;
-    set(rival, target);
-    set(rival + Long.BYTES, hostCode);
+    int place = page.number * PAGE | (int) target & PAGE - 1;
+    int entry = PLACES + (place * JUMP_HASH >>> Integer.SIZE - PLACE_BITS) * 2 * Long.BYTES;
+    set(entry, place);
+    set(entry + Long.BYTES, hostCode);
   }
 
   /**
@@ -441,8 +451,8 @@ public final class Context {
     for (int i = 0; i < 1 << JUMP_BITS; i++) {
       set(JUMPS + i * Long.BYTES, miss);
     }
-    for (int i = 0; i < RIVAL_ENTRIES; i++) {
-      set(RIVALS + i * 2 * Long.BYTES, i + 1); // belongs to another entry
+    for (int i = 0; i < 1 << PLACE_BITS; i++) {
+      set(PLACES + i * 2 * Long.BYTES, -1);
     }
   }
 

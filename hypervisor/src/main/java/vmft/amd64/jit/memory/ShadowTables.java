@@ -53,7 +53,7 @@ final class ShadowTables {
     ShadowTable table = context.root;
     int index = PageEntry.index(address, table.shift);
     for (int level = 1; level < levels; level++) {
-      table.used.set(index);
+      use(table, index);
       if (table.children[index] == null) {
         int shift = table.shift - PageEntry.LEVEL_BITS;
         table.children[index] = link(new ShadowTable(context, table, address, shift), path[level]);
@@ -61,14 +61,18 @@ final class ShadowTables {
       table = table.children[index];
       index = PageEntry.index(address, table.shift);
     }
-    table.used.set(index);
+    use(table, index);
     table.stores = 0;
-    for (int level = 0; level < levels; level++) {
-      contexts.guarded.set(path[level], true);
-    }
     if (type == Access.FETCH) {
       table.executed = table.executed == null ? new BitSet(ShadowTable.ENTRIES) : table.executed;
       table.executed.set(index);
+    }
+  }
+
+  private void use(ShadowTable table, int index) {
+    if (!table.used.get(index)) {
+      table.used.set(index);
+      contexts.guarded.set((long) table.page * Context.PAGE + index * Long.BYTES, true);
     }
   }
 
@@ -122,13 +126,12 @@ final class ShadowTables {
 
   /**
    * Whether a short process seems to end or fork. Forgetting its table is cheaper than seeing each
-   * store.
+   * store. The kernel's context has to forget it, too, or the page stays guarded.
    */
   private static boolean isBeingEmptied(ShadowTable table) {
     return table.stores > MAX_STORES
         && table.children == null
-        && table.context.isUser()
-        && !table.context.hasWindows();
+        && (table.context.isUser() ? !table.context.hasWindows() : table.address >= 0);
   }
 
   /** The guest may use the page for data next, which must not be slow. */
