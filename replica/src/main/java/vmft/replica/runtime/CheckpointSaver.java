@@ -40,6 +40,9 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
 
   private static final long POLL_MILLIS = 50;
 
+  /** The time since the recording began, and the machine's instruction count. */
+  record Age(long nanos, long count) {}
+
   private record Taken(LogPosition next, Checkpoint at, MachineSnapshot state) {}
 
   private final Path trace;
@@ -71,30 +74,32 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
     Daemon.start("trace-checkpoints", () -> run(replica, first));
   }
 
+  /**
+   * @param last at the last checkpoint
+   */
+  static boolean isDue(Age last, Age now) {
+    return now.nanos - last.nanos >= now.nanos / GROWTH
+        || now.count - last.count
+            >= Math.max(INTERVAL_INSTRUCTIONS, now.count / INSTRUCTIONS_DIVISOR);
+  }
+
   private void run(RunningReplica replica, Duration first) {
     long start = System.nanoTime();
-    long lastTime = start;
-    long lastCount = 0;
+    Age last = new Age(0, 0);
     List<Integer> snapshots = new ArrayList<>();
     TraceCheckpoints.Writer file = null;
     try {
       while (!replica.awaitEnd(first)) {
-        long now = System.nanoTime();
-        long count = replica.status().count();
-        boolean isDue =
-            now - lastTime >= (now - start) / GROWTH
-                || count - lastCount
-                    >= Math.max(INTERVAL_INSTRUCTIONS, count / INSTRUCTIONS_DIVISOR);
+        Age age = new Age(System.nanoTime() - start, replica.status().count());
         int base = snapshots.isEmpty() ? 0 : snapshots.get(TraceCheckpoints.base(snapshots.size()));
-        Taken taken = isDue ? take(replica, base) : null;
+        Taken taken = isDue(last, age) ? take(replica, base) : null;
         if (taken != null) {
           try (MachineSnapshot state = taken.state) {
             file = file == null ? new TraceCheckpoints.Writer(trace, header) : file;
             file.write(taken.next, taken.at, state);
             snapshots.add(state.number());
           }
-          lastTime = now;
-          lastCount = count;
+          last = age;
         }
       }
     } catch (IOException e) {
