@@ -11,6 +11,10 @@ public final class TraceException extends IOException {
     super("trace " + file + ": " + problem);
   }
 
+  public static TraceException unwritable(Path file, IOException cause) {
+    return new TraceException(file, "cannot be written: " + reason(cause));
+  }
+
   /** Describes an I/O error without repeating the file name. */
   public static String reason(IOException e) {
     return e instanceof NoSuchFileException ? "no such file or folder" : FileProblem.of(e);

@@ -102,7 +102,7 @@ public final class TraceWriter implements MarkSink, AutoCloseable {
         throw e;
       }
     } catch (IOException e) {
-      throw new TraceException(path, "cannot be written: " + TraceException.reason(e));
+      throw TraceException.unwritable(path, e);
     }
   }
 

@@ -1,6 +1,7 @@
 package vmft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +9,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.playback.KeptGuest;
+import vmft.run.Tracing;
 import vmft.setup.TestGuests;
 import vmft.trace.TraceEnding;
 import vmft.trace.TraceException;
@@ -45,6 +48,16 @@ class TracingTest {
       }
     } finally {
       run.destroyForcibly();
+    }
+  }
+
+  @Test
+  void guestThatCannotBeKeptNamesItsTrace() throws Exception {
+    Path trace = folder.resolve("run.trace");
+    Files.createFile(KeptGuest.folderOf(trace));
+    try (Tracing tracing = new Tracing(Tracing.numbered(trace, 2), null)) {
+      assertThatThrownBy(() -> tracing.shareGuest(TestGuests.path("kv").toString()))
+          .hasMessageStartingWith("trace " + trace + ": cannot be written: ");
     }
   }
 

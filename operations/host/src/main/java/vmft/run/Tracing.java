@@ -119,13 +119,18 @@ public final class Tracing implements AutoCloseable {
    */
   public String shareGuest(String guestFiles) throws IOException {
     Path first = Path.of(path.toString().replaceFirst("\\.\\d+$", ""));
-    Path kept = DurableFile.createFolders(KeptGuest.folderOf(first), DurableFile.PRIVATE_FOLDER);
+    Path kept = KeptGuest.folderOf(first);
     GuestFiles files = GuestFiles.parse(guestFiles);
-    for (Path file : files.parts()) {
-      Path name = kept.resolve(file.getFileName());
-      if (!Files.exists(name) || !FileDigest.of(name).equals(FileDigest.of(file))) {
-        DurableFile.share(file, name);
+    try {
+      DurableFile.createFolders(kept, DurableFile.PRIVATE_FOLDER);
+      for (Path file : files.parts()) {
+        Path name = kept.resolve(file.getFileName());
+        if (!Files.exists(name) || !FileDigest.of(name).equals(FileDigest.of(file))) {
+          DurableFile.share(file, name);
+        }
       }
+    } catch (IOException e) {
+      throw TraceException.unwritable(first, e);
     }
     isGuestKept = true;
     return files.map(file -> kept.resolve(file.getFileName())).text();
