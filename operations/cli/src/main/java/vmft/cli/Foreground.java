@@ -262,7 +262,9 @@ final class Foreground {
         gaps.onceItLasts(now.sentence());
       }
       for (EmbeddedHosts.Replica replica : hosts.replicas()) {
-        if (hasFailed(replica) && reportedFailures.add(replica.process().pid())) {
+        if (hasFailed(replica)
+            && reportedFailures.add(replica.process().pid())
+            && !replica.hasLostRace()) {
           print("A replica has ended; see %s".formatted(replica.log()));
         }
       }

@@ -31,10 +31,12 @@ import vmft.host.ExportArgument;
 import vmft.host.HostService;
 import vmft.host.files.FolderLock;
 import vmft.host.files.MachineFolder;
+import vmft.host.loops.Supervisor;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
+import vmft.host.records.Obstacle;
 import vmft.host.records.Records.Reliance;
 import vmft.local.LocalMachine.State;
 import vmft.tls.TlsSettings;
@@ -73,7 +75,12 @@ public final class EmbeddedHosts implements AutoCloseable {
   }
 
   /** A process that these hosts have started. */
-  public record Replica(Process process, Path log) {}
+  public record Replica(Process process, Path log) {
+    /** See {@link Obstacle#isLostRace}. */
+    public boolean hasLostRace() {
+      return Obstacle.isLostRace(MachineFolder.lastWordsIn(log));
+    }
+  }
 
   private final LocalMachine machine;
   private final FolderLock lock;
@@ -204,7 +211,7 @@ public final class EmbeddedHosts implements AutoCloseable {
 
   private synchronized Process launch(MachineFolder folder) throws IOException {
     if (replicas.stream().filter(it -> it.process().isAlive()).count() >= admitted) {
-      throw new IOException("its command admits no further replica yet");
+      throw new Supervisor.HeldBackException("its command admits no further replica yet");
     }
     if (machine.volume().exists()) {
       machine.volume().giveToHosts(read());

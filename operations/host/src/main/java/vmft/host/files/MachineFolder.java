@@ -175,8 +175,13 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
 
   /** The last line of the log that has a word, without the program's name; else empty. */
   public String lastWords() {
+    return lastWordsIn(log());
+  }
+
+  /** As {@link #lastWords}, for any replica's log. */
+  public static String lastWordsIn(Path log) {
     try {
-      return new String(Files.readAllBytes(log()), UTF_8)
+      return new String(Files.readAllBytes(log), UTF_8)
           .lines()
           .filter(line -> line.chars().anyMatch(Character::isLetter))
           .reduce("", (earlier, later) -> later)

@@ -51,6 +51,15 @@ public final class Supervisor {
     Child launch(String machine) throws IOException;
   }
 
+  /** A host holds a new replica back for now, which is no failure. */
+  public static final class HeldBackException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    public HeldBackException(String message) {
+      super(message);
+    }
+  }
+
   /** The process of a replica. */
   public interface Child {
     /** Empty while it runs. */
@@ -227,9 +236,11 @@ public final class Supervisor {
           done -> {},
           e -> {
             survey.onAttemptEnded();
-            survey.onFailure(
-                seen.machine(),
-                new Obstacle(Obstacle.Kind.FAILURE, "has failed: " + e.getMessage()));
+            if (!(e instanceof HeldBackException)) {
+              survey.onFailure(
+                  seen.machine(),
+                  new Obstacle(Obstacle.Kind.FAILURE, "has failed: " + e.getMessage()));
+            }
           });
       return attempt;
     }
