@@ -72,7 +72,7 @@ final class ShadowTables {
   private void use(ShadowTable table, int index) {
     if (!table.used.get(index)) {
       table.used.set(index);
-      contexts.guarded.set((long) table.page * Context.PAGE + index * Long.BYTES, true);
+      contexts.guarded.set((long) table.page * Context.PAGE + (long) index * Long.BYTES, true);
     }
   }
 
