@@ -80,7 +80,7 @@ kernel_arguments() {
   [[ $IMAGE_ARCH != amd64 ]] || arguments="earlyprintk=ttyS0 mitigations=off randomize_kstack_offset=off ia32_emulation=false reboot=acpi"
   # Memory in pieces of 64 KiB needs fewer page faults, and fewer mappings in the host.
   [[ $IMAGE_ARCH != amd64 ]] || arguments+=" thp_anon=64K,2M:inherit"
-  # The other security modules have no policy here, but would still see each system call.
+  # The cheapest paths for system calls: only the security modules that need no policy, no auditing, and no preemption in the kernel.
   [[ $IMAGE_ARCH != amd64 || $IMAGE_KIND == debian ]] || arguments+=" lsm=landlock,yama audit=0 preempt=none"
   # These would test the processor's jitter, and report errors for the missing PCI and machine checks.
   [[ $IMAGE_ARCH != amd64 ]] || arguments+=" initcall_blacklist=jent_mod_init,pci_arch_init,mcheck_init_device"

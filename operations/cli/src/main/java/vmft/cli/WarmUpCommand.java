@@ -115,7 +115,7 @@ final class WarmUpCommand implements Callable<Integer> {
     return AttachedHost.attach(ethernet.address(), tls, mac, address, TIMEOUT);
   }
 
-  /** A host that cannot run it still gets its archive. */
+  /** Runs the guest for amd64, if this host can. One that cannot still gets its archive. */
   private static int runAmd64(Path folder) {
     return Engine.obstacleTo(Architecture.AMD64).isPresent()
         ? ExitStatus.OK.code()

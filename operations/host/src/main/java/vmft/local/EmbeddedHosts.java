@@ -76,7 +76,7 @@ public final class EmbeddedHosts implements AutoCloseable {
 
   /** A process that these hosts have started. */
   public record Replica(Process process, Path log) {
-    /** See {@link Obstacle#isLostRace}. */
+    /** Whether it has ended only because another host was faster. Reads its log. */
     public boolean hasLostRace() {
       return Obstacle.isLostRace(MachineFolder.lastWordsIn(log));
     }

@@ -75,6 +75,8 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
   }
 
   /**
+   * Whether the next checkpoint is due, by time or by instructions.
+   *
    * @param last at the last checkpoint
    */
   static boolean isDue(Age last, Age now) {

@@ -69,6 +69,7 @@ final class ShadowTables {
     }
   }
 
+  /** Marks an entry as used. It stays guarded for as long as it is. */
   private void use(ShadowTable table, int index) {
     if (!table.used.get(index)) {
       table.used.set(index);
