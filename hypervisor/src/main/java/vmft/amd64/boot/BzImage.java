@@ -1,6 +1,7 @@
 package vmft.amd64.boot;
 
-import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -101,16 +102,22 @@ record BzImage(String name, ByteBuffer file) {
     boolean isZstd = payload.getInt(0) == ZSTD;
     byte[] packed = new byte[payload.limit() - (isZstd ? Integer.BYTES : 0)];
     payload.get(0, packed);
-    InputStream source = new ByteArrayInputStream(packed);
-    try (InputStream in =
-        isZstd ? new ZstdInputStreamNoFinalizer(source) : new GZIPInputStream(source)) {
-      byte[] elf = new byte[size];
+    byte[] elf = new byte[size];
+    try {
+      // zstd's stream would keep a second copy, because its window holds the whole kernel.
       require(
-          in.readNBytes(elf, 0, size) == size && in.read() < 0,
+          isZstd ? Zstd.decompress(elf, packed) == size : gunzip(elf, packed),
           "a whole kernel, found one that is damaged");
       return ByteBuffer.wrap(elf);
-    } catch (IOException e) {
+    } catch (IOException | ZstdException e) {
       throw new BadImageException(name, "expected a whole kernel, found: " + e.getMessage());
+    }
+  }
+
+  /** Returns whether the result fills the array exactly. */
+  private static boolean gunzip(byte[] into, byte[] packed) throws IOException {
+    try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(packed))) {
+      return in.readNBytes(into, 0, into.length) == into.length && in.read() < 0;
     }
   }
 }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import vmft.amd64.Boot;
 import vmft.amd64.MemoryMap;
 import vmft.engine.AddressRange;
@@ -88,6 +89,15 @@ class Amd64ImagesTest {
     assertThatThrownBy(() -> unpacked(files))
         .hasMessageContainingAll("vmlinuz", message)
         .hasMessageNotContaining("\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-1, 1})
+  void kernelOfAnotherSizeThanItClaimsIsRefused(int error) throws IOException {
+    ByteBuffer kernel = bzImage();
+    int size = kernel.capacity() - Integer.BYTES;
+    GuestFiles files = files(kernel.putInt(size, kernel.getInt(size) + error), 1);
+    assertThatThrownBy(() -> unpacked(files)).hasMessageContainingAll("vmlinuz", "a whole kernel");
   }
 
   @Test
