@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import vmft.bench.Guest.Phase;
 import vmft.bench.Service.Load;
 import vmft.bench.Workbench.Contender;
+import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
 import vmft.cluster.DiskServer;
 import vmft.core.DurableFile;
@@ -28,6 +29,7 @@ record PaperBenchmark(
     Workbench bench, GuestFolder programs, NativePackages database, GuestFolder linux) {
   private static final String ALONE = Workbench.ALONE;
   private static final String PROTECTED = Workbench.PROTECTED;
+  private static final String TWINS = "two machines without backups";
   private static final String SPEED = "speed, protected / alone";
   private static final String THREAD = "the same by CPU time of the guest's thread";
   private static final String LOG = "log";
@@ -46,13 +48,17 @@ record PaperBenchmark(
         .measure(List.of(DiskBenchmark.LOGGED, DiskBenchmark.BACKUP_READS), this::addReads);
   }
 
+  /** The first compilation only warms up Java's compilers. */
   private void measurePrograms() throws IOException, InterruptedException {
-    Guest guest = Guest.linux(programs, "programs 2 sqlite gcc", "sqlite", "gcc");
+    String workload =
+        bench.quick() ? "programs sqlite gcc" : "programs gcc >/dev/null; programs 4 sqlite gcc";
+    Guest guest = Guest.linux(programs, workload, "sqlite", "gcc");
+    Contender alone = () -> bench.run(guest, List.of(), () -> 0);
+    Map<String, Contender> all = both(alone, () -> bench.runPair(guest, List.of(), List.of()));
+    all.put(TWINS, () -> runBesideTwin(guest, alone));
     bench.compare(
         guest,
-        both(
-            () -> bench.run(guest, List.of(), () -> 0),
-            () -> bench.runPair(guest, List.of(), List.of())),
+        all,
         (phase, laps) -> {
           if (phase.name().equals("gcc")) {
             add(sheet("a compilation", "gcc; the paper compiles a kernel"), laps, "0.95", "3.0");
@@ -61,6 +67,19 @@ record PaperBenchmark(
             add(sheet("a computing job", what), laps, "0.98", "1.5");
           }
         });
+  }
+
+  /**
+   * Runs a machine while a second one does the same. Cores that share caches or execution units
+   * slow each other down, and a pair on two hosts would not pay for that.
+   */
+  private static Transcript runBesideTwin(Guest guest, Contender machine)
+      throws IOException, InterruptedException {
+    try (Session twin = new Session("twin", JavaCommand.of(List.of(), guest.arguments("run")))) {
+      Transcript transcript = machine.run();
+      twin.finish();
+      return transcript;
+    }
   }
 
   private void measureDatabase() throws IOException, InterruptedException {
@@ -181,12 +200,15 @@ record PaperBenchmark(
     Lap guarded = laps.get(PROTECTED);
     sheet.add(SPEED, "", laps.get(ALONE).over(guarded, Lap::wallNanos));
     sheet.add(THREAD, "", laps.get(ALONE).over(guarded, Lap::cpuNanos));
+    if (laps.containsKey(TWINS)) {
+      sheet.add("the same for " + TWINS, "", laps.get(ALONE).over(laps.get(TWINS), Lap::cpuNanos));
+      sheet.note("what those two machines lose is the cost of one computer, not of protection");
+    }
     sheet.add(LOG, MBIT, guarded.logMbitPerSecond());
     sheet.quotePaper(SPEED, speed);
     sheet.quotePaper(LOG, log);
     sheet.note(
-        ("both replicas and any client share this computer's %d cores, which lowers the speed;"
-                + " CPU time shows the cost on a host of its own")
+        "both replicas and any client share this computer's %d cores, and slow each other down"
             .formatted(Runtime.getRuntime().availableProcessors()));
   }
 
