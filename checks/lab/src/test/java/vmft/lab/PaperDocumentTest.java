@@ -41,6 +41,9 @@ class PaperDocumentTest {
       if (document.get(i).startsWith(PROMPT)) {
         String command = document.get(i).substring(PROMPT.length());
         commands.add(command);
+        if (command.equals("bench PAPER")) {
+          continue; // it takes minutes, so the campaign bench-paper types it
+        }
         assertThat(comparable(type(command.split(" ")), command))
             .as(command)
             .matches(patternOf(comparable(shownBelow(document, i), command)));
