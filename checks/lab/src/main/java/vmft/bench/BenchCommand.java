@@ -212,7 +212,7 @@ public final class BenchCommand extends Subcommand {
   public Integer call() throws InterruptedException {
     Ranges.require("--repetitions", repetitions, 1, Long.MAX_VALUE);
     if (topics.equals(List.of(Topic.PAPER)) && !isGiven("--repetitions")) {
-      repetitions = 1; // it boots ten machines
+      repetitions = 1; // each takes minutes
     }
     Set<Topic> chosen = topics.isEmpty() ? Topic.COMMON : EnumSet.copyOf(topics);
     checkComparison(chosen);

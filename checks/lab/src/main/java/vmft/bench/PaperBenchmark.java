@@ -48,7 +48,7 @@ record PaperBenchmark(
         .measure(List.of(DiskBenchmark.LOGGED, DiskBenchmark.BACKUP_READS), this::addReads);
   }
 
-  /** The first compilation only warms up Java's compilers. */
+  /** Runs SQLite and gcc. The first compilation only warms up Java's compilers. */
   private void measurePrograms() throws IOException, InterruptedException {
     String workload =
         bench.quick() ? "programs sqlite gcc" : "programs gcc >/dev/null; programs 4 sqlite gcc";

@@ -42,7 +42,7 @@ class PaperDocumentTest {
         String command = document.get(i).substring(PROMPT.length());
         commands.add(command);
         if (command.equals("bench PAPER")) {
-          continue; // it takes minutes, so the campaign bench-paper types it
+          continue; // it takes minutes; the campaign bench-paper checks only that it succeeds
         }
         assertThat(comparable(type(command.split(" ")), command))
             .as(command)

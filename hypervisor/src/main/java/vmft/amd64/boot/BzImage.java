@@ -1,7 +1,6 @@
 package vmft.amd64.boot;
 
-import com.github.luben.zstd.Zstd;
-import com.github.luben.zstd.ZstdException;
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -102,22 +101,16 @@ record BzImage(String name, ByteBuffer file) {
     boolean isZstd = payload.getInt(0) == ZSTD;
     byte[] packed = new byte[payload.limit() - (isZstd ? Integer.BYTES : 0)];
     payload.get(0, packed);
-    byte[] elf = new byte[size];
-    try {
-      // zstd's stream would keep a second copy, because its window holds the whole kernel.
+    InputStream source = new ByteArrayInputStream(packed);
+    try (InputStream in =
+        isZstd ? new ZstdInputStreamNoFinalizer(source) : new GZIPInputStream(source)) {
+      byte[] elf = new byte[size];
       require(
-          isZstd ? Zstd.decompress(elf, packed) == size : gunzip(elf, packed),
+          in.readNBytes(elf, 0, size) == size && in.read() < 0,
           "a whole kernel, found one that is damaged");
       return ByteBuffer.wrap(elf);
-    } catch (IOException | ZstdException e) {
+    } catch (IOException e) {
       throw new BadImageException(name, "expected a whole kernel, found: " + e.getMessage());
-    }
-  }
-
-  /** Returns whether the result fills the array exactly. */
-  private static boolean gunzip(byte[] into, byte[] packed) throws IOException {
-    try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(packed))) {
-      return in.readNBytes(into, 0, into.length) == into.length && in.read() < 0;
     }
   }
 }
