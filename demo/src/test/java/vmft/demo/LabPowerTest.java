@@ -35,6 +35,22 @@ class LabPowerTest {
     assertThat(LabTest.text(log)).isEqualTo("old");
   }
 
+  @Test
+  void hostsKeepTheirDataApartUnlessTheCallerChoosesAFolder() throws Exception {
+    Path log = folder.resolve("log");
+    LabTest.requireLab(log);
+
+    inLab(
+        log,
+        """
+        $VMFT_LAB on a printenv XDG_DATA_HOME
+        $VMFT_LAB on b printenv XDG_DATA_HOME
+        XDG_DATA_HOME=/chosen $VMFT_LAB on c printenv XDG_DATA_HOME
+        """);
+
+    assertThat(LabTest.text(log).lines()).containsExactly("/run/data/a", "/run/data/b", "/chosen");
+  }
+
   private int inLab(Path log, String script) throws Exception {
     return LabTest.run(
         log,

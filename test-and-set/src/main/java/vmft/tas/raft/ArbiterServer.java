@@ -252,9 +252,10 @@ public final class ArbiterServer implements AutoCloseable {
   }
 
   /**
-   * Renames a directory that belongs to another replica or group. No process may use it.
+   * Renames a directory that belongs to another replica or group.
    *
    * @return its new name; empty if this replica can use it
+   * @throws StartException if that replica runs
    */
   public static Optional<Path> setAsideIfForeign(Path directory, String id, ArbiterGroup group)
       throws IOException {

@@ -43,6 +43,7 @@ import vmft.core.UncachedFile;
  */
 final class StorageDirectory implements AutoCloseable {
   private static final String OWNER = "replica.txt";
+  private static final String LOCK = "lock";
   private static final String SET_ASIDE = "set-aside-";
   private static final String GROUP = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
 
@@ -58,22 +59,29 @@ final class StorageDirectory implements AutoCloseable {
   static StorageDirectory open(Path directory, ArbiterGroup.Member member, ArbiterGroup group)
       throws IOException {
     DurableFile.createFolders(directory);
-    Path lockFile = directory.resolve("lock");
-    if (!Files.exists(lockFile)) {
+    if (!Files.exists(directory.resolve(LOCK))) {
       requireEmpty(directory);
     }
-    StorageDirectory opened =
-        new StorageDirectory(
-            directory,
-            FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE));
+    StorageDirectory opened = unlocked(directory);
     try {
-      opened.lock();
+      if (!opened.tryLock()) {
+        throw new ArbiterServer.StartException(
+            directory
+                + " is in use by another replica process; stop that one or choose another directory");
+      }
       opened.checkOwner(member.id(), group);
       return opened;
     } catch (IOException e) {
       opened.close();
       throw e;
     }
+  }
+
+  private static StorageDirectory unlocked(Path directory) throws IOException {
+    return new StorageDirectory(
+        directory,
+        FileChannel.open(
+            directory.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE));
   }
 
   Path raft() {
@@ -233,17 +241,11 @@ final class StorageDirectory implements AutoCloseable {
     }
   }
 
-  private void lock() throws IOException {
-    boolean locked;
+  private boolean tryLock() throws IOException {
     try {
-      locked = lock.tryLock() != null;
+      return lock.tryLock() != null;
     } catch (OverlappingFileLockException e) {
-      locked = false;
-    }
-    if (!locked) {
-      throw new ArbiterServer.StartException(
-          directory
-              + " is in use by another replica process; stop that one or choose another directory");
+      return false;
     }
   }
 
@@ -261,7 +263,15 @@ final class StorageDirectory implements AutoCloseable {
     Path aside =
         directory.resolveSibling(
             directory.getFileName() + "." + SET_ASIDE + System.currentTimeMillis());
-    DurableFile.rename(directory, aside);
+    // A running replica would not notice, until it has to vote.
+    try (StorageDirectory foreign = unlocked(directory)) {
+      if (!foreign.tryLock()) {
+        throw new ArbiterServer.StartException(
+            directory
+                + " is in use by another host; stop that one, or give each host its own XDG_DATA_HOME");
+      }
+      DurableFile.rename(directory, aside);
+    }
     return Optional.of(aside);
   }
 
