@@ -155,14 +155,22 @@ public final class DurableFile {
    * Gives a file that never changes a second name: a hard link where that is possible, else a copy.
    */
   public static void share(Path frozen, Path name) throws IOException {
+    if (!tryLink(frozen, name)) {
+      replace(name, copy -> Files.copy(frozen, copy), FROZEN);
+    }
+  }
+
+  /** Like {@link #share}, but returns false instead of copying. */
+  public static boolean tryLink(Path frozen, Path name) throws IOException {
     try {
       // Under sudo, this process could link a file that the folder's owner may not read.
       if (!Files.getOwner(frozen).equals(Files.getOwner(name.toAbsolutePath().getParent()))) {
         throw new AccessDeniedException(frozen.toString());
       }
       adopt(Files.createLink(name, frozen.toRealPath()));
+      return true;
     } catch (FileSystemException e) { // another file system, another owner, or the name exists
-      replace(name, copy -> Files.copy(frozen, copy), FROZEN);
+      return false;
     }
   }
 

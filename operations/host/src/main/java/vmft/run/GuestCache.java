@@ -75,7 +75,8 @@ public record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
   public Path add(GuestFile wanted, Path original) throws IOException {
     Path cached = folder.resolve(wanted.sha256());
     if (FileDigest.isFrozen(original) && Files.notExists(cached)) {
-      DurableFile.share(original, DurableFile.createFolders(folder).resolve(wanted.sha256()));
+      DurableFile.createFolders(folder);
+      var unused = DurableFile.tryLink(original, cached); // a copy must check its room first
     }
     return get(wanted, copy -> Files.copy(original, copy));
   }

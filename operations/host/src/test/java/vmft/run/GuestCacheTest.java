@@ -121,6 +121,19 @@ class GuestCacheTest {
   }
 
   @Test
+  void frozenFileOfAnotherFileSystemLeavesTheReserveFree() throws IOException {
+    Path original = Files.createTempFile(Path.of("/dev/shm"), "kernel", "");
+    try {
+      assertThat(Files.writeString(original, "kernel").toFile().setReadOnly()).isTrue();
+      cache = new GuestCache(folder, MAX_BYTES, () -> Room.RESERVE_BYTES);
+      assertThatThrownBy(() -> cache.add(file("kernel"), original))
+          .hasMessageContaining("does not fit");
+    } finally {
+      Files.delete(original);
+    }
+  }
+
+  @Test
   void fileOfUnknownSizeLeavesTheReserveFree() {
     AtomicLong free = new AtomicLong(Room.RESERVE_BYTES + 25);
     cache = new GuestCache(folder, MAX_BYTES, free::get);

@@ -21,7 +21,6 @@ import vmft.host.volume.EmptyFileSystem;
 import vmft.host.volume.ProvidedImage;
 import vmft.host.volume.Reserve;
 import vmft.host.volume.VolumeFiles;
-import vmft.image.GuestFiles;
 import vmft.machine.MachineConfig;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.DiskCopy;
@@ -45,7 +44,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
     try {
       checkSettings();
       DurableFile.createFolders(folder.path(), DurableFile.PRIVATE_FOLDER);
-      stock(folder.guest(blueprint), blueprint, sources.guest());
+      stock(folder.guest(blueprint), blueprint, sources.guest().parts());
       return switch (seed) {
         case NONE -> Optional.empty();
         case OWN_COPY -> Optional.of(folder.ownCopy(blueprint, here));
@@ -82,8 +81,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
   }
 
   /** Copies, because the originals change when a guest is built again. */
-  static void stock(Path into, Blueprint blueprint, GuestFiles guest) throws IOException {
-    List<Path> originals = guest.parts();
+  static void stock(Path into, Blueprint blueprint, List<Path> originals) throws IOException {
     GuestCache shelf = new GuestCache(into, Long.MAX_VALUE);
     for (GuestFile file : Blueprints.guestFiles(blueprint)) {
       Optional<Path> original = originals.stream().filter(file::equalsContentOf).findFirst();

@@ -66,7 +66,11 @@ record ServiceVersions(MachineFolder folder, Blueprint present) {
    */
   boolean addPresent(GuestFiles guest) throws IOException {
     boolean replaces = all().limit(1).anyMatch(this::isOther);
-    Seeding.stock(guests(), present, guest);
+    // The machine's own files can be linked, even if the originals are on another file system.
+    Stream<Path> own =
+        Blueprints.guestFiles(present).stream()
+            .map(it -> folder.guest(present).resolve(it.sha256()));
+    Seeding.stock(guests(), present, Stream.concat(own, guest.parts().stream()).toList());
     List<Blueprint> kept = new ArrayList<>(List.of(present));
     previous().ifPresent(kept::add);
     keepOnly(kept);

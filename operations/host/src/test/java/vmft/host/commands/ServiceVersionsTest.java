@@ -57,6 +57,19 @@ class ServiceVersionsTest {
   }
 
   @Test
+  void versionSharesTheFilesOfItsMachineIfTheOriginalsCannotBeLinked() throws Exception {
+    ServiceVersions versions = deploy("kv", "/data:1G", false);
+    Path original = path.resolve("guest.elf");
+    Path own = versions.folder().guest(versions.present());
+    Seeding.stock(own, versions.present(), List.of(original));
+
+    versions.addPresent(GuestFiles.of(original));
+
+    Path kept = versions.guestOf(versions.present()).kernel();
+    assertThat(Files.isSameFile(kept, own.resolve(kept.getFileName()))).isTrue();
+  }
+
+  @Test
   void repeatedUpKeepsThePreviousVersionAndAThirdOneDeletesTheFirst() throws Exception {
     Blueprint first = deploy("kv", "/data:1G", true).present();
     Blueprint second = deploy("bank", "/data:1G", true).present();
