@@ -2,8 +2,8 @@
 #
 #   examples/shop/build-images
 #   ./vmft up shop --file examples/shop/compose.yaml --detach
+#   curl --retry 10 --retry-all-errors localhost:8080/orders    # Python takes some seconds to start
 #   curl --data teapot localhost:8080/orders
-#   curl localhost:8080/orders
 services:
   web:
     image: ${IMAGES:-./images}:python
