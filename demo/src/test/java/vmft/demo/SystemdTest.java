@@ -24,7 +24,7 @@ class SystemdTest {
   @Test
   @Tag("campaign")
   void lastReleaseIsUpgradedWithoutALostCommit() throws Exception {
-    follow("systemd-upgrade.md", "d59513d0");
+    follow("systemd-upgrade.md", "9120e5e7");
   }
 
   /**
