@@ -35,13 +35,16 @@ final class Database implements GuestService.Measured {
   private static final Pattern PASSWORD =
       Pattern.compile("password of the user postgres is (\\w+)");
 
-  /** pgbench's simple-update, with a pause, and with the client and its count in the history. */
+  /**
+   * pgbench's simple-update, with a pause, and with the client and its count in the history. Each
+   * client has its own accounts: one that has died with its host may keep a lock for 15 minutes.
+   */
   private static final String SCRIPT =
       """
       \\sleep %d ms
       \\set number :number + 1
       \\set client :first + :client_id
-      \\set aid random(1, 100000)
+      \\set aid random(0, 999) * 100 + :client %% 100 + 1
       \\set delta random(-5000, 5000)
       begin;
       update pgbench_accounts set abalance = abalance + :delta where aid = :aid;
