@@ -138,7 +138,7 @@ ensure_guest_for() {
     " bench"*" paper "*) ensure_bench_paper "$@" ;;&
     " bench"*" programs "*) ensure_bench_programs "$@" ;;&
     " bench"*" services "* | " bench"*" replay "*) ensure_bench_services "$@" ;;&
-    " bench"*" durable "*) ensure_linux_guest --package redis-server ;;&
+    " bench"*" durable "*) ensure_linux_guest --arch "$arch" --package redis-server ;;&
     " soak hosts"*" --bank "*) ;;
     " soak blackout "*) ensure_linux_guest --name linux-blackout --package postgresql --package redis-server ;;
     " soak hosts "* | " soak backups "* | " soak damage "* | " soak applications "* | " soak upgrade "* | " soak power"*" --postgres "*) ensure_linux_guest --package postgresql ;;
@@ -148,7 +148,8 @@ ensure_guest_for() {
       ensure_guest debian --arch "$arch" --name "debian-compilers$(guest_suffix "$arch")" --memory 1536 --size 8G \
         --package openjdk-21-jdk-headless --package nodejs --package gcc --package libc6-dev
       ;;
-    " soak "* | " bench"*" linux "* | " bench"*" disk "* | " bench"*" volume "* | " bench"*" stream "* | " bench"*" cost "*) ensure_linux_guest ;;
+    " soak "* | " bench"*" linux "* | " bench"*" disk "* | " bench"*" stream "*) ensure_linux_guest ;;
+    " bench"*" volume "* | " bench"*" cost "*) ensure_linux_guest --arch "$arch" ;;
   esac
 }
 

@@ -101,6 +101,9 @@ public final class BenchCommand extends Subcommand {
     /** Topics that run QEMU as often as an option says. */
     static final Set<Topic> WITH_QEMU = EnumSet.of(PROGRAMS, SERVICES, VOLUME);
 
+    static final Set<Topic> WITH_ONE_ARCHITECTURE =
+        EnumSet.of(PAPER, TAKEOVER, VOLUME, DURABLE, COST);
+
     /** What {@code --only} can choose. */
     List<String> parts() {
       return switch (this) {
@@ -195,7 +198,7 @@ public final class BenchCommand extends Subcommand {
       paramLabel = "riscv64|amd64",
       split = ",",
       description =
-          "In PROGRAMS and SERVICES, measure machines of these architectures, such as riscv64,amd64 (default riscv64). PAPER takes one (default amd64).")
+          "In PROGRAMS and SERVICES, measure machines of these architectures, such as riscv64,amd64 (default riscv64). TAKEOVER, VOLUME, DURABLE and COST take one, and so does PAPER (default amd64).")
   private List<Architecture> architectures = List.of(Architecture.RISCV64);
 
   @Option(names = "--json", description = "Print the results as JSON.")
@@ -223,7 +226,7 @@ public final class BenchCommand extends Subcommand {
     images = images();
     if (!Collections.disjoint(
         chosen, EnumSet.of(Topic.LINUX, Topic.DISK, Topic.VOLUME, Topic.STREAM))) {
-      linux = GuestFolder.read(LinuxBoot.guest("linux", guest));
+      linux = smallGuest(architectures.get(0));
     }
     List<Section> sections = new ArrayList<>();
     try (Workbench bench = new Workbench(repetitions, quick, this::report)) {
@@ -269,12 +272,16 @@ public final class BenchCommand extends Subcommand {
 
   private void measure(Topic topic, Workbench bench) throws IOException, InterruptedException {
     report(topic.name());
+    Architecture first = architectures.get(0);
     Lineup lineup =
         new Lineup(
             bench,
             Optional.ofNullable(beside),
             qemuRuns,
-            List.copyOf(EnumSet.copyOf(architectures)));
+            // Only a comparison of architectures names them.
+            Topic.WITH_ONE_ARCHITECTURE.contains(topic)
+                ? List.of(Architecture.RISCV64)
+                : List.copyOf(EnumSet.copyOf(architectures)));
     switch (topic) {
       case PAPER -> paper(bench).measure();
       case SPIN -> new SpeedBenchmark(bench, Guest.bare(images, "spin", quick)).measure();
@@ -284,19 +291,22 @@ public final class BenchCommand extends Subcommand {
       case IDLE ->
           new IdleBenchmark(bench, images.resolve("idle.elf"))
               .measure(Duration.ofSeconds(quick ? 3 : 10));
-      case LATENCY -> latency(bench, 2000).measure();
-      case TAKEOVER ->
-          new TakeoverBenchmark(lineup, images.resolve("kv.elf"), selected(topic)).measure();
-      case BACKUPS -> new BackupsBenchmark(lineup, images.resolve("kv.elf")).measure();
-      case JOIN -> new JoinBenchmark(lineup, images.resolve("kv.elf")).measure();
+      case LATENCY -> latency(bench, first, 2000).measure();
+      case TAKEOVER -> new TakeoverBenchmark(lineup, kv(first), selected(topic)).measure();
+      case BACKUPS -> new BackupsBenchmark(lineup, kv(first)).measure();
+      case JOIN -> new JoinBenchmark(lineup, kv(first)).measure();
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure();
-      case VOLUME -> new VolumeBenchmark(lineup, linux, quick ? 4 : 16).measure(selected(topic));
-      case COST -> CostBenchmark.measure(lineup, selected(topic), LinuxBoot.guest("linux", guest));
+      case VOLUME ->
+          new VolumeBenchmark(lineup, first, linux, quick ? 4 : 16).measure(selected(topic));
+      case COST -> CostBenchmark.measure(lineup, selected(topic), first, smallGuestFolder(first));
       case NBD -> new NbdBenchmark(bench).measure();
       case STREAM -> new StreamBenchmark(bench, linux, quick ? 16 : 512).measure();
       case DURABLE -> {
-        Path redis = LinuxBoot.guest("linux --package redis-server", "linux-redis-server");
-        latency(bench, 200).measureDurable();
+        Path redis =
+            LinuxBoot.guest(
+                "linux --package redis-server --arch " + first,
+                Guests.nameFor("linux-redis-server", first));
+        latency(bench, first, 200).measureDurable();
         new DurableBenchmark(lineup, redis).measure();
       }
       case PROGRAMS -> {
@@ -330,8 +340,11 @@ public final class BenchCommand extends Subcommand {
   }
 
   private GuestFolder smallGuest(Architecture architecture) {
-    return GuestFolder.read(
-        LinuxBoot.guest("linux --arch " + architecture, Guests.nameFor(guest, architecture)));
+    return GuestFolder.read(smallGuestFolder(architecture));
+  }
+
+  private Path smallGuestFolder(Architecture architecture) {
+    return LinuxBoot.guest("linux --arch " + architecture, Guests.nameFor(guest, architecture));
   }
 
   private Map<Architecture, Guest> bootingGuests() {
@@ -354,12 +367,16 @@ public final class BenchCommand extends Subcommand {
     replays.compare(measured);
   }
 
-  private LatencyBenchmark latency(Workbench bench, int quickPings) {
+  private LatencyBenchmark latency(Workbench bench, Architecture architecture, int quickPings) {
     return new LatencyBenchmark(
         bench,
-        images.resolve("kv.elf"),
+        kv(architecture),
         quick ? quickPings : PINGS_UNTIL_COMPILED,
         quick ? quickPings : 5000);
+  }
+
+  private Path kv(Architecture architecture) {
+    return images.resolve(Guests.nameFor("kv", architecture) + ".elf");
   }
 
   private void checkComparison(Set<Topic> chosen) {
@@ -384,13 +401,16 @@ public final class BenchCommand extends Subcommand {
   }
 
   private void checkArchitectures(Set<Topic> chosen) {
-    if (isGiven("--arch")
-        && !EnumSet.of(Topic.PAPER, Topic.PROGRAMS, Topic.SERVICES).containsAll(chosen)) {
-      throw VmftException.badInput(
-          "--arch works only with the topics PAPER, PROGRAMS and SERVICES");
-    }
-    if (chosen.contains(Topic.PAPER) && architectures.size() > 1) {
-      throw VmftException.badInput("--arch: PAPER takes one architecture; run it once for each");
+    for (Topic topic : chosen) {
+      if (Topic.WITH_ONE_ARCHITECTURE.contains(topic)) {
+        if (architectures.size() > 1) {
+          throw VmftException.badInput(
+              "--arch: %s takes one architecture; run it once for each", topic);
+        }
+      } else if (isGiven("--arch") && topic != Topic.PROGRAMS && topic != Topic.SERVICES) {
+        throw VmftException.badInput(
+            "--arch works only with the topics PAPER, TAKEOVER, VOLUME, DURABLE, COST, PROGRAMS and SERVICES");
+      }
     }
     if (architectures.isEmpty()) {
       throw VmftException.badInput("--arch: expected riscv64, amd64 or both");

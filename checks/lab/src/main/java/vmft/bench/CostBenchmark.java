@@ -7,6 +7,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
@@ -17,12 +18,13 @@ import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.core.FreePorts;
 import vmft.demo.scenario.Demo;
+import vmft.machine.Architecture;
 
 /**
  * What hosts, an idle machine and commands cost with default settings. All commands go through a
  * launcher, because that chooses the options of their JVMs.
  */
-record CostBenchmark(Lineup lineup, String contender) {
+record CostBenchmark(Lineup lineup, String contender, Architecture architecture) {
   static final List<String> PARTS = List.of("hosts", "folder", "web", "recovery");
 
   /** The first start of a service downloads its packages. */
@@ -30,11 +32,11 @@ record CostBenchmark(Lineup lineup, String contender) {
 
   private static final int ANSWER_MILLIS = 1000;
 
-  static void measure(Lineup lineup, List<String> parts, Path guest)
+  static void measure(Lineup lineup, List<String> parts, Architecture architecture, Path guest)
       throws IOException, InterruptedException {
     for (int run = 1; run <= lineup.bench().repetitions(); run++) {
       for (String contender : lineup.releases(Lineup.VMFT)) {
-        CostBenchmark cost = new CostBenchmark(lineup, contender);
+        CostBenchmark cost = new CostBenchmark(lineup, contender, architecture);
         if (parts.contains("hosts")) {
           lineup.onHosts(contender, hosts -> cost.hosts(hosts, guest));
         }
@@ -114,7 +116,8 @@ record CostBenchmark(Lineup lineup, String contender) {
             .formatted(port);
 
     ProcessBuilder command =
-        new ProcessBuilder(lineup.launcherIn(home, contender, List.of(up.split(" "))))
+        new ProcessBuilder(
+                lineup.launcherIn(home, contender, withArchitecture(List.of(up.split(" ")))))
             .directory(home.toFile())
             .redirectErrorStream(true)
             .redirectOutput(home.resolve("up.log").toFile());
@@ -123,6 +126,15 @@ record CostBenchmark(Lineup lineup, String contender) {
     add("a folder, second time: first answer", "s", second.answer);
     add("a folder, second time: PROTECTED", "s", second.protection);
     add("a folder, second time: CPU time until both", "s", second.cpu);
+  }
+
+  /** Adds the option after the first word. Releases without amd64 do not know it. */
+  List<String> withArchitecture(List<String> words) {
+    List<String> all = new ArrayList<>(words);
+    if (architecture != Architecture.RISCV64) {
+      all.add(1, "--arch=" + architecture);
+    }
+    return all;
   }
 
   /** In seconds; 0 until it has happened. */

@@ -10,6 +10,7 @@ import vmft.bench.Guest.Phase;
 import vmft.cluster.ClusterException;
 import vmft.cluster.Programs;
 import vmft.core.DurableFile;
+import vmft.machine.Architecture;
 import vmft.setup.GuestFolder;
 
 /**
@@ -19,7 +20,7 @@ import vmft.setup.GuestFolder;
  *
  * @param factor multiplies the amount of data
  */
-record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
+record VolumeBenchmark(Lineup lineup, Architecture architecture, GuestFolder linux, int factor) {
   static final List<String> PARTS = List.of("alone", "protected");
 
   /** Of each machine. A phase lasts under a second, so single rounds differ by a third. */
@@ -45,8 +46,10 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
 
   /** One section for each kind of access. */
   void measure(List<String> parts) throws IOException, InterruptedException {
-    List<String> machines =
-        parts.contains("alone") ? lineup.machines(Lineup.VMFT) : lineup.machines();
+    List<String> machines = parts.contains("alone") ? lineup.releases(Lineup.VMFT) : List.of();
+    if (lineup.qemuRuns() > 0 && Qemu.of(architecture).isInstalled()) {
+      machines = Programs.concat(machines, List.of(Lineup.QEMU));
+    }
     if (parts.contains("protected")) {
       machines = Programs.concat(machines, lineup.releases(Lineup.PROTECTED));
     }
@@ -62,7 +65,7 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
         sheet.note("a protected vmft before 1.0.0 has a shared disk instead of a volume");
       }
       if (lineup.qemuRuns() > 0 && !sheet.has(Lineup.QEMU)) {
-        sheet.note(Qemu.RISCV64.absence());
+        sheet.note(Qemu.of(architecture).absence());
       }
     }
   }
@@ -135,7 +138,7 @@ record VolumeBenchmark(Lineup lineup, GuestFolder linux, int factor) {
     DurableFile.resize(image, (long) DISK_MIB << 20);
     Guest guest = Guest.linuxWith(linux, linux.append(), List.of());
     if (contender.equals(Lineup.QEMU)) {
-      return guest.qemu(Guest.qemuWithDisk("volume", "file=" + image));
+      return guest.qemu(architecture, Guest.qemuWithDisk("volume", "file=" + image));
     }
     return lineup.vmft(
         contender,

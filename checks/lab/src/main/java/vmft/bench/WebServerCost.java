@@ -71,19 +71,20 @@ record WebServerCost(CostBenchmark cost, Lineup lineup, String contender) {
         "the web server did not answer");
   }
 
-  private static List<String> server(Path folder, int port) throws IOException {
+  private List<String> server(Path folder, int port) throws IOException {
     Path pages = Files.createDirectories(folder.resolve("www"));
     Files.writeString(pages.resolve("index.html"), "hello\n");
-    return List.of(
-        "web",
-        "--copy=" + pages + ":/www",
-        "--volume=/data:32M",
-        "--publish=" + port + ":80",
-        "--durable",
-        "--",
-        "httpd",
-        "-f",
-        "-h",
-        "/www");
+    return cost.withArchitecture(
+        List.of(
+            "web",
+            "--copy=" + pages + ":/www",
+            "--volume=/data:32M",
+            "--publish=" + port + ":80",
+            "--durable",
+            "--",
+            "httpd",
+            "-f",
+            "-h",
+            "/www"));
   }
 }

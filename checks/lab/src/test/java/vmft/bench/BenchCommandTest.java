@@ -19,7 +19,8 @@ class BenchCommandTest {
     assertRefused("bench COST --qemu-runs 0", "--qemu-runs");
     assertRefused("bench PROGRAMS --qemu-runs 4", "--qemu-runs");
     assertRefused("bench --arch amd64", "PROGRAMS and SERVICES");
-    assertRefused("bench PROGRAMS VOLUME --arch amd64", "PROGRAMS and SERVICES");
+    assertRefused("bench PROGRAMS DISK --arch amd64", "PROGRAMS and SERVICES");
+    assertRefused("bench PROGRAMS VOLUME --arch riscv64,amd64", "VOLUME takes one architecture");
     assertRefused("bench PAPER --arch riscv64,amd64", "one architecture");
     assertRefused("bench PROGRAMS --arch ,", "--arch");
     assertRefused("bench PROGRAMS --arch arm64", "--arch");
