@@ -106,9 +106,8 @@ final class PowerCuts {
     proof.checkNo(findings, "no host took a power cut for damage", volumes.figures());
   }
 
-  /** Files of stores that have lost something that was written. */
-  int tornLogs() {
-    return logs.torn();
+  TornLogs logs() {
+    return logs;
   }
 
   private String cutAtRandom(int times, Screen screen) throws IOException, InterruptedException {

@@ -119,9 +119,12 @@ public final class SoakBlackoutCommand extends Demo {
       screen.line(hosts.up("a", Programs.concat(up, Lab.ON_BRIDGE)));
       try (WaitingClients clients = new WaitingClients(hosts, fillMiB)) {
         PowerCuts power = new PowerCuts(clients, new Moments(hosts, true, stretch, random));
+        if (withoutSync) {
+          power.logs().hideLosses();
+        }
         PowerCuts.Totals cuts = power.run(times, inTurn, screen);
-        screen.line("Torn log files: " + power.tornLogs());
-        return new Results(cuts.proved(), cuts, power.tornLogs());
+        screen.line("Torn log files: " + power.logs().torn());
+        return new Results(cuts.proved(), cuts, power.logs().torn());
       }
     }
   }

@@ -70,6 +70,7 @@ final class TornLogs {
   private final Random random;
   private final Map<Path, List<Tail>> tails = new HashMap<>();
   private int torn;
+  private boolean hidesLosses;
 
   TornLogs(long seed) {
     random = new Random(seed);
@@ -80,31 +81,44 @@ final class TornLogs {
     return torn;
   }
 
+  /**
+   * From now on, a log that has lost its end looks whole: it is not torn, and loses its sync marks.
+   * Otherwise a host that skips its syncs refuses its store as damaged, and no client sees the
+   * loss.
+   */
+  void hideLosses() {
+    hidesLosses = true;
+  }
+
   /** The host's processes stand still, and its disk is about to lose power. */
   void beforeCut(Path home) throws IOException {
     List<Tail> found = new ArrayList<>();
     Set<Path> syncing = filesBeingSynced();
-    try (Stream<Path> files = Files.walk(home)) {
-      for (Path file :
-          files.filter(it -> it.toString().matches(".*/store-\\w+/.*\\.log")).toList()) {
-        try (RandomAccessFile log = new RandomAccessFile(file.toFile(), "r")) {
-          byte[] bytes = new byte[(int) Math.min(TAIL_BYTES, log.length())];
-          log.seek(log.length() - bytes.length);
-          log.readFully(bytes);
-          int used = bytes.length;
-          while (used > 0 && bytes[used - 1] == 0) {
-            used--;
-          }
-          found.add(
-              new Tail(
-                  file,
-                  log.length() - bytes.length,
-                  Arrays.copyOf(bytes, used),
-                  syncing.contains(file)));
+    for (Path file : filesOfStores(home, ".log")) {
+      try (RandomAccessFile log = new RandomAccessFile(file.toFile(), "r")) {
+        byte[] bytes = new byte[(int) Math.min(TAIL_BYTES, log.length())];
+        log.seek(log.length() - bytes.length);
+        log.readFully(bytes);
+        int used = bytes.length;
+        while (used > 0 && bytes[used - 1] == 0) {
+          used--;
         }
+        found.add(
+            new Tail(
+                file,
+                log.length() - bytes.length,
+                Arrays.copyOf(bytes, used),
+                syncing.contains(file)));
       }
     }
     tails.put(home, found);
+  }
+
+  private static List<Path> filesOfStores(Path home, String suffix) throws IOException {
+    String pattern = ".*/store-\\w+/.*" + Pattern.quote(suffix);
+    try (Stream<Path> files = Files.walk(home)) {
+      return files.filter(it -> it.toString().matches(pattern)).toList();
+    }
   }
 
   private static Set<Path> filesBeingSynced() {
@@ -131,6 +145,12 @@ final class TornLogs {
 
   /** The disk is mounted again. Only what was not known to be durable is changed. */
   void afterBoot(Path home) throws IOException {
+    if (hidesLosses) {
+      for (Path mark : filesOfStores(home, "-synced")) {
+        Files.delete(mark);
+      }
+      return;
+    }
     for (Tail tail : tails.getOrDefault(home, List.of())) {
       long kept = Files.exists(tail.file) ? Math.min(tail.kept(), tail.known()) : Long.MAX_VALUE;
       if (kept < tail.offset + tail.bytes.length) {

@@ -10,3 +10,8 @@ int fdatasync(int file) {
   prctl(PR_GET_NAME, thread);
   return strncmp(thread, "store-log", strlen("store-log")) == 0 ? 0 : (int)syscall(SYS_fdatasync, file);
 }
+
+// A checkpoint takes the log to the disk with it. A host would notice one that lies beyond its log's end, before any client could.
+int fsync(int file) {
+  return syncfs(file);
+}
