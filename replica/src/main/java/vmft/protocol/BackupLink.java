@@ -148,7 +148,9 @@ final class BackupLink {
   /** The time from the newest acknowledged batch to its acknowledgement. */
   private long acknowledgedAfter;
 
-  private boolean flushAtOnce;
+  /** Whether someone waits for the next batch. */
+  private boolean urgent;
+
   private long flushesSinceOutput;
   private long lastBatchAt;
   private long lastHorizon;
@@ -322,7 +324,7 @@ final class BackupLink {
     if (entry instanceof LogEntry.OutputProduced) {
       flushesSinceOutput = 0;
     }
-    flushAtOnce |= entry instanceof LogEntry.OutputProduced || entry instanceof LogEntry.PoweredOff;
+    urgent |= entry instanceof LogEntry.OutputProduced || entry instanceof LogEntry.PoweredOff;
   }
 
   /** The arguments are those that {@link #takeBatch} would get now. */
@@ -336,7 +338,7 @@ final class BackupLink {
 
   /** Makes the next batch due, unless no client seems to wait for the guest's flushes. */
   void onFlushRequested() {
-    flushAtOnce |= ++flushesSinceOutput <= MAX_URGENT_FLUSHES;
+    urgent |= ++flushesSinceOutput <= MAX_URGENT_FLUSHES;
   }
 
   /**
@@ -348,7 +350,7 @@ final class BackupLink {
    */
   boolean flushDue(long now, long count, boolean running) {
     long waited = now - lastBatchAt;
-    return flushAtOnce
+    return (urgent && (!running || waited >= settings.log().busyInterval().toNanos()))
         || unsent.sizeInBytes() >= settings.log().maxBatchBytes()
         || waited >= keepAliveInterval()
         || (waited >= settings.log().flushInterval().toNanos()
@@ -379,7 +381,7 @@ final class BackupLink {
       unacknowledged.addLast(new Unacknowledged(sentEnd, packed.length, horizon, now));
       unacknowledgedBytes += packed.length;
     }
-    flushAtOnce = false;
+    urgent = false;
     lastBatchAt = now;
     lastHorizon = horizon;
     lastReleasedEnd = releasedEnd;
@@ -605,6 +607,9 @@ final class BackupLink {
                 ? settings.log().flushInterval().toNanos()
                 : keepAliveInterval());
     long next = Math.min(partner.nextDeadline(), throttle.restsUntil());
+    if (urgent) {
+      return Math.min(next, lastBatchAt + settings.log().busyInterval().toNanos());
+    }
     return idle && unsent.sizeInBytes() == 0 && settings.hasRareKeepAlives()
         ? next
         : Math.min(next, flushAt);

@@ -42,6 +42,8 @@ public record ProtocolSettings(
   /**
    * How the log travels, and how much of it may be under way.
    *
+   * @param busyInterval how long outputs may wait to share a batch while the guest runs on. Each
+   *     batch costs the guest's thread a system call, and a stop for the acknowledgement.
    * @param flushInterval how long log entries may wait to share a batch
    * @param keepAliveInterval maximum time between two batches, and between two acknowledgements
    * @param idleInterval the same while a protected machine has nothing new to report
@@ -53,6 +55,7 @@ public record ProtocolSettings(
    *     the backup stops reading, and flow control slows the primary down
    */
   public record Log(
+      Duration busyInterval,
       Duration flushInterval,
       Duration keepAliveInterval,
       Duration idleInterval,
@@ -61,6 +64,9 @@ public record ProtocolSettings(
       long maxHeldOutputBytes,
       long maxWaitingBytes) {
     public Log {
+      require(
+          busyInterval.compareTo(flushInterval) <= 0,
+          "busy interval must not exceed flush interval");
       require(
           flushInterval.compareTo(keepAliveInterval) <= 0,
           "flush interval must not exceed keep-alive");
@@ -93,6 +99,7 @@ public record ProtocolSettings(
   private static final long MAX_SIGNAL_MILLIS = 250;
   private static final long FIRST_SILENCE_MILLIS = 1_000;
   private static final Duration START_GRACE = Duration.ofMillis(2_400);
+  private static final Duration BUSY_INTERVAL = Duration.ofMillis(1);
   private static final Duration FLUSH_INTERVAL = Duration.ofMillis(5);
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofMillis(25);
   private static final int MAX_BATCH_BYTES = 64 << 10;
@@ -130,6 +137,7 @@ public record ProtocolSettings(
             START_GRACE,
             Duration.ZERO),
         new Log(
+            BUSY_INTERVAL,
             FLUSH_INTERVAL,
             KEEP_ALIVE_INTERVAL,
             KEEP_ALIVE_INTERVAL,
@@ -156,6 +164,7 @@ public record ProtocolSettings(
     return new ProtocolSettings(
         new Silence(heartbeat, silence.limit, silence.firstLimit, silence.startGrace, silence.cap),
         new Log(
+            log.busyInterval,
             log.flushInterval,
             interval,
             Duration.ofMillis(FailureDetector.TCP_FACTOR * usual / HEARTBEATS_PER_SHORT_LIMIT),

@@ -60,6 +60,25 @@ class BackupLinkTest {
   }
 
   @Test
+  void outputsOfABusyGuestShareABatchForAMillisecond() {
+    var unused = link.heartbeatIfDue(0);
+    link.append(new OutputProduced(horizon, OutputKind.FRAME, 1, 0));
+    assertThat(link.flushDue(MS - 1, horizon, true)).isFalse();
+    assertThat(link.nextDeadline()).isEqualTo(MS);
+    link.append(new OutputProduced(horizon, OutputKind.FRAME, 1, 0));
+    assertThat(link.flushDue(MS, horizon, true)).isTrue();
+    assertThat(link.takeBatch(MS, horizon, LogPosition.START, LogPosition.START).entryCount())
+        .isEqualTo(2);
+    assertThat(link.nextDeadline()).isGreaterThan(2 * MS);
+  }
+
+  @Test
+  void outputOfAGuestThatStandsNeedsABatchAtOnce() {
+    link.append(new OutputProduced(horizon, OutputKind.FRAME, 1, 0));
+    assertThat(link.flushDue(0, horizon, false)).isTrue();
+  }
+
+  @Test
   void emptyBatchMovesTheHorizon() {
     Batch batch = link.takeBatch(0, 50, LogPosition.START, LogPosition.START);
     assertThat(batch.entryCount()).isZero();

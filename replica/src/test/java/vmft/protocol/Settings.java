@@ -18,6 +18,7 @@ final class Settings {
               Duration.ZERO,
               Duration.ZERO),
           new Log(
+              Duration.ZERO,
               Duration.ofMillis(5),
               Duration.ofMillis(25),
               Duration.ofMillis(25),

@@ -136,6 +136,7 @@ final class SimWorld {
                 Duration.ofMillis(random.chance(30) ? random.between(0, 600) : 0),
                 Duration.ZERO),
             new Log(
+                real.busyInterval(),
                 Duration.ofNanos(keepAlive / random.between(1, 5)),
                 Duration.ofNanos(keepAlive),
                 Duration.ofNanos(3 * keepAlive),

@@ -51,7 +51,7 @@ class SimulationTest {
   void clientsAreServedDespiteASlowDiskOfTheBackup() {
     List<String> story = new ArrayList<>();
 
-    assertThat(Simulation.run(685, story::add).violation()).isEmpty();
+    assertThat(Simulation.run(100914, story::add).violation()).isEmpty();
     assertThat(
             story.stream().filter(it -> it.contains("the backup has not flushed its disk")).count())
         .as("times that clients wait for the backup's disk")

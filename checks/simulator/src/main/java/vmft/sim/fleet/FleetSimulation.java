@@ -60,6 +60,9 @@ public final class FleetSimulation {
     world.reportsChanges = (focus == Focus.FLEET || focus == Focus.STORES) && seed % 10 != 0;
     world.reportsObstacles = world.reportsChanges && !world.onlyPairs && seed % 10 != 7;
     world.reportsUsedBytes = seed % 10 != 8;
+    if (seed % 2 == 0) {
+      world.durables = world.durables.withoutBusyInterval();
+    }
     faults = new HostFaults(world);
     int machines = focus == Focus.STORES ? 1 : 1 + random.below(3);
     operators = new Operators(world, List.of("bank", "kv", "shop").subList(0, machines));

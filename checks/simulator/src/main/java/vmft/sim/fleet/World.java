@@ -30,7 +30,7 @@ final class World {
   final SimRandom random;
   final Bugs bugs;
   final EventLog log;
-  final DurableSettings durables;
+  DurableSettings durables;
 
   /** Why every question to a replica fails; one stack trace serves the whole run. */
   final IOException silence = new IOException("the replica does not answer");
@@ -226,6 +226,30 @@ final class World {
               Duration.ofMillis(random.between(1_000, 20_000)),
               Duration.ofMillis(random.between(1_000, 5_000)),
               Duration.ofMillis(random.between(500, 10_000))));
+    }
+
+    /** As in release 1.1, which sends a batch for each output at once. */
+    DurableSettings withoutBusyInterval() {
+      ProtocolSettings.Log log = settings.log();
+      var eager =
+          new ProtocolSettings.Log(
+              Duration.ZERO,
+              log.flushInterval(),
+              log.keepAliveInterval(),
+              log.idleInterval(),
+              log.maxBatchBytes(),
+              log.maxUnacknowledgedBytes(),
+              log.maxHeldOutputBytes(),
+              log.maxWaitingBytes());
+      return new DurableSettings(
+          new ProtocolSettings(
+              settings.silence(),
+              eager,
+              settings.questions(),
+              settings.networkLimit(),
+              settings.digests()),
+          limits,
+          timing);
     }
   }
 }
