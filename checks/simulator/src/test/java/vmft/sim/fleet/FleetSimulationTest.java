@@ -316,6 +316,18 @@ class FleetSimulationTest {
   }
 
   @Test
+  void diskThatReturnsAfterItsHostHasRunWithoutItKeepsItsNewerVolume() {
+    assertPassesThrough(
+        19,
+        Focus.STORES,
+        "waiver restored-copy",
+        "b will boot without its disk",
+        "bank@b .* is BACKUP",
+        "b will boot with its disk again",
+        "bank@b .* set aside .* while this one was away");
+  }
+
+  @Test
   void endOfAnEarlierPartitionMendsNoLinkOfTheTrial() {
     List<String> story = new ArrayList<>();
     Report report = FleetSimulation.run(9101167, Focus.STORES, story::add);

@@ -52,6 +52,9 @@ public record Retention(MachineRecord machine, String host) {
     if (recordedTerm > UNREPORTED && wasTakenOverByStranger()) {
       return Optional.of("a replica that was not known as a backup has taken the machine over");
     }
+    if (wasAwayDuringFork(recordedTerm)) {
+      return Optional.of("the machine has started from another copy while this one was away");
+    }
     return fork()
         .filter(fork -> fork.from().isBehind(left))
         .map(fork -> "it may be newer than the copy from which the machine has started");
@@ -93,6 +96,23 @@ public record Retention(MachineRecord machine, String host) {
         && !running.host().equals(host);
   }
 
+  /**
+   * Whether the files are back from a disk that was not mounted, or from a backup, and a fork or a
+   * new arbiter has followed them. This host has reported other files since, and the other rules
+   * judge those.
+   */
+  private boolean wasAwayDuringFork(long recordedTerm) {
+    long missedTerms = lastReportedTerm().orElse(0L) - recordedTerm;
+    boolean missedArbiter = recordedTerm > UNREPORTED && missedTerms >= TERMS_OF_OLD_ARBITER;
+    return recordedTerm > 0
+        && missedTerms > 0
+        && (missedArbiter || ownForks().anyMatch(fork -> fork.term() > recordedTerm));
+  }
+
+  private Stream<Fork> ownForks() {
+    return machine.reports().forks().stream().filter(fork -> fork.left().host().equals(host));
+  }
+
   /** The last term of this host's files that the present arbiter has witnessed; 0 for none. */
   private long rememberedTerm() {
     return machine
@@ -124,10 +144,7 @@ public record Retention(MachineRecord machine, String host) {
 
   /** The fork that has left this host's copy behind, unless the copy has been current since. */
   public Optional<Fork> fork() {
-    return machine.reports().forks().stream()
-        .filter(fork -> fork.left().host().equals(host))
-        .filter(fork -> lastReportedTerm().orElse(0L) < fork.term())
-        .findFirst();
+    return ownForks().filter(fork -> lastReportedTerm().orElse(0L) < fork.term()).findFirst();
   }
 
   /** What this host records about the other copies before it starts the machine from its own. */

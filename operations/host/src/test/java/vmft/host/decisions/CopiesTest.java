@@ -16,6 +16,7 @@ import vmft.host.decisions.NextStep.Wait;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copies;
 import vmft.host.records.Copy;
+import vmft.host.records.Fork;
 import vmft.host.records.Holder;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.Progress;
@@ -95,6 +96,34 @@ class CopiesTest {
 
     assertThat(onB.reasonToKeep(1, new Progress(1, 11))).isPresent();
     assertThat(onB.reasonToKeep(1, new Progress(1, 10))).isEmpty();
+  }
+
+  @Test
+  void copyThatWasAwayWhileItsHostReportedAnotherIsKeptAfterAFork() {
+    reportsOtherFilesOfB(5);
+    assertThat(new Retention(hosts.machine(), "b").reasonToKeep(2, Progress.NONE)).isEmpty();
+
+    hosts.write(hosts.records.fork(NAME, new Fork(new Copy("b", "old"), Progress.NONE, 3)));
+    Retention onB = new Retention(hosts.machine(), "b");
+    assertThat(onB.reasonToKeep(2, Progress.NONE)).get().asString().endsWith("was away");
+    assertThat(onB.reasonToKeep(3, Progress.NONE)).isEmpty();
+  }
+
+  @Test
+  void copyThatWasAwayWhileItsHostReportedToANewArbiterIsKept() {
+    reportsOtherFilesOfB(1_800_000_000);
+    Retention onB = new Retention(hosts.machine(), "b");
+
+    assertThat(onB.reasonToKeep(2, Progress.NONE)).get().asString().endsWith("was away");
+    assertThat(onB.reasonToKeep(1_800_000_000, Progress.NONE)).isEmpty();
+  }
+
+  private void reportsOtherFilesOfB(long term) {
+    hosts.knowsCopyOn("b");
+    Progress has = new Progress(term, 1);
+    hosts.write(
+        hosts.records.progress(
+            NAME, new ProgressRecord(new Copy("b", "other"), "life", has, has, term, true, 1)));
   }
 
   @Test
