@@ -213,7 +213,7 @@ final class DiskCopyTest {
       try (BlockStore from = RemoteStore.openFrozen(behind(relay), COPY);
           BlockStore to = FileStore.create(copy, BYTES)) {
         assertThatThrownBy(() -> DiskCopy.copy(from, to, Progress.NONE))
-            .hasMessageContaining("frozen view ended");
+            .hasMessageContaining("the reading cannot resume");
       }
       try (BlockStore from = RemoteStore.openFrozen(server.uri(), COMPARE);
           BlockStore to = FileStore.open(copy, false)) {

@@ -184,8 +184,7 @@ final class Connector {
     }
     boolean lostView = export.frozen() && core.info().fenced();
     if (lostView) {
-      core.onShutOut(
-          "the frozen view ended with its connection: " + why.getMessage(), System.nanoTime());
+      core.onShutOut("the reading cannot resume: " + why.getMessage(), System.nanoTime());
     } else if (why.reason() == Reason.FENCED) {
       core.onShutOut(why.getMessage(), System.nanoTime());
     }
