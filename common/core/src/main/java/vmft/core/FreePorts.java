@@ -5,7 +5,7 @@ import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
+import java.net.Proxy;
 import java.net.Socket;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -77,10 +77,15 @@ public final class FreePorts {
     }
   }
 
-  /** Whether a server could listen at this address, over TCP and UDP. */
+  /**
+   * Whether a server could listen at this address, over TCP and UDP. A process that another thread
+   * starts holds both sockets for a moment longer. The one for TCP does not listen, so that it
+   * keeps no server out.
+   */
   public static boolean isFree(InetSocketAddress address) {
-    try (ServerSocket tcp = new ServerSocket();
+    try (Socket tcp = new Socket(Proxy.NO_PROXY);
         DatagramSocket udp = new DatagramSocket(null)) {
+      tcp.setReuseAddress(true);
       tcp.bind(address);
       udp.bind(address);
       return true;

@@ -1,5 +1,7 @@
 package vmft.tas.raft;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -37,6 +39,15 @@ public final class LinkProbe implements AutoCloseable {
   private final Duration timeout;
   private final Map<Member, ServerConnection> connections = new HashMap<>();
   private boolean closed;
+
+  /** A host's refusal. The message is its reason, unchecked. */
+  public static final class Declined extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    Declined(String reason) {
+      super(reason);
+    }
+  }
 
   public LinkProbe(TlsSettings tls, Duration timeout) {
     this.tls = tls;
@@ -79,21 +90,23 @@ public final class LinkProbe implements AutoCloseable {
   /**
    * Asks a host's {@linkplain HostArbiter#examineWith examiner}. Blocks.
    *
-   * @return empty if the host has none, as in release 1.0.0
+   * @throws Declined if the examiner fails, or the host has none, as in release 1.0.0
    * @throws IOException with a few words if it does not answer
    */
-  public Optional<byte[]> examine(ArbiterGroup group, Member server, byte[] question)
-      throws IOException {
+  public byte[] examine(ArbiterGroup group, Member server, byte[] question) throws IOException {
     try {
       Frame answer =
           connection(group, server)
               .orElseThrow()
               .send(Kind.EXAMINE, Frame.NO_GROUP, question)
               .join();
-      return answer.code() == Frame.Status.DONE ? Optional.of(answer.body()) : Optional.empty();
+      if (answer.code() != Frame.Status.DONE) {
+        throw new Declined(new String(answer.body(), UTF_8));
+      }
+      return answer.body();
     } catch (CompletionException e) {
-      if (e.getCause() instanceof ServerConnection.OldRelease) {
-        return Optional.empty();
+      if (e.getCause() instanceof ServerConnection.OldRelease old) {
+        throw new Declined(old.getMessage());
       }
       throw new IOException(
           e.getCause() instanceof TimeoutException

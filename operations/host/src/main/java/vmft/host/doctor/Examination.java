@@ -80,14 +80,14 @@ public final class Examination {
 
   private Optional<HostReport> ask(Member host, Question question) {
     try {
-      return probe
-          .examine(group, host, Json.line(question).getBytes(UTF_8))
-          .flatMap(it -> Json.read(new String(it, UTF_8), HostReport.class))
-          .or(
-              () ->
-                  giveUp(
-                      host,
-                      "it declines this check; free its ports 7200-7299 and 7500-7699 if other programs use them, or upgrade it if it runs 1.0.0"));
+      byte[] answer = probe.examine(group, host, Json.line(question).getBytes(UTF_8));
+      return Json.read(new String(answer, UTF_8), HostReport.class)
+          .or(() -> giveUp(host, "its answer cannot be read; install the same release there"));
+    } catch (LinkProbe.Declined e) {
+      return giveUp(
+          host,
+          "it declines this check (%.200s); free its ports 7200-7299 and 7500-7699 if other programs use them, or upgrade it if it runs 1.0.0"
+              .formatted(HostReport.printable(e.getMessage())));
     } catch (IOException e) {
       return giveUp(
           host,

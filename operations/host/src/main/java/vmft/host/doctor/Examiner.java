@@ -102,7 +102,7 @@ public final class Examiner implements AutoCloseable {
     if (open.size() == MAX_OPEN) {
       open.remove().close();
     }
-    TestPorts ports = new TestPorts(ThisHost.address(hosts), Ports.forGateway(hosts).port());
+    TestPorts ports = TestPorts.open(ThisHost.address(hosts), Ports.forGateway(hosts).port());
     open.add(ports);
     CompletableFuture.delayedExecutor(OPEN_SECONDS, TimeUnit.SECONDS).execute(ports::close);
     return ports.offer();

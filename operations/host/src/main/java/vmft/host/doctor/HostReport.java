@@ -43,7 +43,7 @@ record HostReport(
     }
   }
 
-  private static String printable(String text) {
+  static String printable(String text) {
     return text.replaceAll("[^ -~]", "?");
   }
 }

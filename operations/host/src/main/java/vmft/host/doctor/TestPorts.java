@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.BindException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -29,6 +30,7 @@ import vmft.tas.raft.LinkProbe;
  */
 final class TestPorts implements Closeable {
   private static final int CONNECT_MILLIS = 2500;
+  private static final int ATTEMPTS = 10;
   private static final int DATAGRAMS = 5;
   private static final int MAX_TCP_PORTS = 3;
   private static final int SECRET_BYTES = 36;
@@ -51,9 +53,23 @@ final class TestPorts implements Closeable {
   }
 
   /**
+   * Chooses other ports if one was free, but is taken before it is bound.
+   *
    * @param gateway the port at which this host's gateway listens already; 0 to leave it out
    */
-  TestPorts(String address, int gateway) throws IOException {
+  static TestPorts open(String address, int gateway) throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return new TestPorts(address, gateway);
+      } catch (BindException e) {
+        if (attempt == ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private TestPorts(String address, int gateway) throws IOException {
     try {
       InetSocketAddress first = Ports.forReplica(address).toListenAddress();
       replica.bind(first);
