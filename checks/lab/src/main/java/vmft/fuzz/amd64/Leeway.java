@@ -2,6 +2,7 @@ package vmft.fuzz.amd64;
 
 import static vmft.fuzz.amd64.NativeProcessor.RETIRED;
 
+import com.github.icedland.iced.x86.Code;
 import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.MemorySize;
 import com.github.icedland.iced.x86.Mnemonic;
@@ -10,6 +11,7 @@ import com.github.icedland.iced.x86.Register;
 import com.github.icedland.iced.x86.RflagsBits;
 import java.math.BigInteger;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import vmft.amd64.Amd64State;
@@ -42,6 +44,8 @@ final class Leeway {
   private static final BitSet LATE_FAULTS =
       Iced.named(Mnemonic.class, "MASKMOVQ MOVNTQ MOV[DQ] CVTT?P[SD]2PI CVTPI2PS");
 
+  private static final BitSet INTEL_NOPS = Iced.named(Code.class, "RESERVEDNOP_.*_0F0D");
+
   /** The status flags in the order of iced's {@link RflagsBits}. */
   private static final int[] FLAGS = {Bits.OF, Bits.SF, Bits.ZF, Bits.AF, Bits.CF, Bits.PF};
 
@@ -71,6 +75,13 @@ final class Leeway {
     this.real = real;
   }
 
+  /** Whether this is one of Intel's reserved no-ops, and the processor lacks it, as AMD's do. */
+  boolean isMissing() {
+    return INTEL_NOPS.get(instruction.getCode())
+        && machine.vector() == RETIRED
+        && real.vector() == Fault.INVALID_OPCODE;
+  }
+
   /** Whether the manuals define too little of the result to compare it. */
   boolean isOpen() {
     boolean faults = machine.vector() != RETIRED || real.vector() != RETIRED;
@@ -94,6 +105,11 @@ final class Leeway {
       case Mnemonic.MOVBE ->
           MemorySize.getSize(instruction.getMemorySize()) == Long.BYTES
               && instruction.getSegmentPrefix() != Register.NONE;
+      // AMD's processors take the condition from such a prefix.
+      case Mnemonic.LOOPE, Mnemonic.LOOPNE ->
+          instruction.getRepePrefix() || instruction.getRepnePrefix();
+      // After REX.B, AMD's processors exchange rax and r8.
+      case Mnemonic.PAUSE -> !keeps(Reg.RAX) || !keeps(Reg.R8);
       // It computes before it stores, so either may fault first.
       case Mnemonic.VCVTPS2PH ->
           machine.vector() != RETIRED
@@ -114,6 +130,7 @@ final class Leeway {
 
   /** Changes the real result. */
   void apply() {
+    acceptClearedHalves();
     if (real.vector() == RETIRED) {
       replace(Reg.RFLAGS.ordinal(), undefinedFlags(), 0);
       CONDITION_CODES.forEach(
@@ -126,6 +143,24 @@ final class Leeway {
       acceptSavedPointers();
     } else {
       acceptPartialWork();
+    }
+  }
+
+  private boolean keeps(Reg register) {
+    return real.words()[register.ordinal()] == before.get(register);
+  }
+
+  /** With addresses of 32 bits and no element done, only Intel's processors clear upper halves. */
+  private void acceptClearedHalves() {
+    boolean isNarrow =
+        instruction.isStringInstruction()
+            && IntStream.range(0, instruction.getOpCount())
+                .map(instruction::getOpKind)
+                .anyMatch(it -> it == OpKind.MEMORY_ESEDI || it == OpKind.MEMORY_SEG_ESI);
+    for (Reg register : List.of(Reg.RCX, Reg.RSI, Reg.RDI)) {
+      if (isNarrow && keeps(register) && machine.words()[register.ordinal()] >>> 32 == 0) {
+        accept(register.ordinal(), -1L << 32);
+      }
     }
   }
 

@@ -256,6 +256,10 @@ public final class UserFuzzer implements Amd64Fuzzer {
       boolean jumps = instruction.getFlowControl() != FlowControl.NEXT;
       Result real = processor.execute(before, jumps);
       Leeway leeway = new Leeway(instruction, before, machine, real);
+      if (leeway.isMissing()) {
+        tried.set(instruction.getCode());
+        return "";
+      }
       if (leeway.isOpen()) {
         return "";
       }
