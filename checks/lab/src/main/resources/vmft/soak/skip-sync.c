@@ -11,7 +11,7 @@ int fdatasync(int file) {
   return strncmp(thread, "store-log", strlen("store-log")) == 0 ? 0 : (int)syscall(SYS_fdatasync, file);
 }
 
-// A checkpoint takes the log to the disk with it. A host would notice one that lies beyond its log's end, before any client could.
+// Syncs the whole file system, so that a checkpoint takes the log with it. A host would notice one that lies beyond its log's end, before any client could.
 int fsync(int file) {
   return syncfs(file);
 }

@@ -150,7 +150,10 @@ final class Leeway {
     return real.words()[register.ordinal()] == before.get(register);
   }
 
-  /** With addresses of 32 bits and no element done, only Intel's processors clear upper halves. */
+  /**
+   * The upper halves of a string instruction's registers, with addresses of 32 bits. Before the
+   * first element, only Intel's processors clear them.
+   */
   private void acceptClearedHalves() {
     boolean isNarrow =
         instruction.isStringInstruction()

@@ -18,12 +18,14 @@ import vmft.host.records.ProgressRecord;
  *
  * <p>A copy may go only if the machine has everything that the copy has. That is normally so: a
  * copy stops being current when a replica wins a term without it, and that replica has all that
- * clients were told. The argument fails in two cases, and the host then sets its copy aside:
+ * clients were told. The argument fails in three cases, and the host then sets its copy aside:
  *
  * <ol>
  *   <li>The arbiter has lost its data, so the present terms may not descend from the copy's.
  *   <li>The machine has started from another host's files, which had not come as far. Each such
  *       start records a {@link Fork}.
+ *   <li>One of these has happened while the copy was away, and its host has reported other files
+ *       since. The arbiter's records then describe those.
  * </ol>
  */
 public record Retention(MachineRecord machine, String host) {
@@ -52,7 +54,7 @@ public record Retention(MachineRecord machine, String host) {
     if (recordedTerm > UNREPORTED && wasTakenOverByStranger()) {
       return Optional.of("a replica that was not known as a backup has taken the machine over");
     }
-    if (wasAwayDuringFork(recordedTerm)) {
+    if (hasMissedForkOrNewArbiter(recordedTerm)) {
       return Optional.of("the machine has started from another copy while this one was away");
     }
     return fork()
@@ -96,12 +98,8 @@ public record Retention(MachineRecord machine, String host) {
         && !running.host().equals(host);
   }
 
-  /**
-   * Whether the files are back from a disk that was not mounted, or from a backup, and a fork or a
-   * new arbiter has followed them. This host has reported other files since, and the other rules
-   * judge those.
-   */
-  private boolean wasAwayDuringFork(long recordedTerm) {
+  /** The third case: the files are back from a disk that was not mounted, or from a backup. */
+  private boolean hasMissedForkOrNewArbiter(long recordedTerm) {
     long missedTerms = lastReportedTerm().orElse(0L) - recordedTerm;
     boolean missedArbiter = recordedTerm > UNREPORTED && missedTerms >= TERMS_OF_OLD_ARBITER;
     return recordedTerm > 0

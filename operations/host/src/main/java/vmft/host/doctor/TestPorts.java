@@ -30,7 +30,7 @@ import vmft.tas.raft.LinkProbe;
  */
 final class TestPorts implements Closeable {
   private static final int CONNECT_MILLIS = 2500;
-  private static final int ATTEMPTS = 10;
+  private static final int BIND_ATTEMPTS = 10;
   private static final int DATAGRAMS = 5;
   private static final int MAX_TCP_PORTS = 3;
   private static final int SECRET_BYTES = 36;
@@ -53,7 +53,7 @@ final class TestPorts implements Closeable {
   }
 
   /**
-   * Chooses other ports if one was free, but is taken before it is bound.
+   * Opens the ports. It chooses others if a free one is taken before it is bound.
    *
    * @param gateway the port at which this host's gateway listens already; 0 to leave it out
    */
@@ -62,7 +62,7 @@ final class TestPorts implements Closeable {
       try {
         return new TestPorts(address, gateway);
       } catch (BindException e) {
-        if (attempt == ATTEMPTS) {
+        if (attempt == BIND_ATTEMPTS) {
           throw e;
         }
       }
