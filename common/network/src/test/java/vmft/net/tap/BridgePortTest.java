@@ -39,7 +39,8 @@ class BridgePortTest {
   void connectHostWithNetwork() throws Exception {
     host = NetworkNamespace.create();
     network = NetworkNamespace.create();
-    ip(network, "link add lan type bridge");
+    ip(network, "link add nowhere type bridge");
+    ip(network, "link add lan address 02:00:00:00:00:01 type bridge");
     ip(network, "address add 10.0.2.1/24 dev lan");
     ip(network, "link set lan up");
     ip(host, "link add br0 type bridge");
@@ -174,10 +175,13 @@ class BridgePortTest {
     }
   }
 
-  /** Without it the cable still has carrier, as if another one beyond the next switch were cut. */
+  /**
+   * Without it the cable still has carrier, as if another one beyond the next switch were cut. The
+   * cable moves to a bridge that is down. A disabled port would not do: Linux enables it when it
+   * handles the cable's carrier, which can be a second late.
+   */
   private void forwardToHost(boolean enabled) throws Exception {
-    String state = enabled ? "3" : "0";
-    assertThat(network.run("bridge", "link", "set", "dev", "cable", "state", state)).isZero();
+    ip(network, "link set cable master " + (enabled ? "lan" : "nowhere"));
   }
 
   private void open() throws Exception {
