@@ -52,12 +52,18 @@ test_slow() {
   require_some_test "no slow test matches '$*'; check the name, and that the test has that tag"
 }
 
-# One test at a time, because each starts enough processes to fill two cores.
+# Two classes at a time, each in namespaces of its own. Without namespaces they would share ports and machines, so they take turns.
 test_end_to_end() {
+  local options=(-Dtest.processes=1)
   ensure_test_guest
   ensure_amd64_test_guest
   ensure_test_tools
-  run_suite end-to-end -Dgroups=end-to-end -Dtest.without=campaign -Dtest.processes=1 \
+  if (("$(id -u)" == 0)) && allows_namespaces && command -v pasta >/dev/null; then
+    find_jdk || true # run_suite reports a missing one
+    export TEST_JAVA_HOME=${JAVA_HOME-}
+    options=(-DreuseForks=false -Djvm="$VMFT_HOME/tools/isolated/bin/java")
+  fi
+  run_suite end-to-end -Dgroups=end-to-end -Dtest.without=campaign "${options[@]}" \
     -Dsurefire.includes="$(classes_tagged end-to-end)" verify "$@"
   require_some_test "no end-to-end test matches '$*'; check the name, and that the test has that tag"
 }

@@ -148,6 +148,21 @@ class TestCommandTest {
   }
 
   @Test
+  void rootRunsEndToEndTestsInNamespacesAndOtherUsersOneAtATime() throws Exception {
+    machine.tool("unshare", "").tool("pasta", "").withTestReport("PairTest", "");
+
+    assertThat(machine.tool("id", "echo 0").vmft("test", "--end-to-end").exit()).isZero();
+    assertThat(machine.callsOf("mvn"))
+        .last()
+        .asString()
+        .contains(" -DreuseForks=false ", "/tools/isolated/bin/java ")
+        .doesNotContain("test.processes");
+
+    assertThat(machine.tool("id", "echo 1000").vmft("test", "--end-to-end").exit()).isZero();
+    assertThat(machine.callsOf("mvn")).last().asString().contains(" -Dtest.processes=1 ");
+  }
+
+  @Test
   void singleCampaignTestFindsTheLauncherReady() throws Exception {
     Path tests = Files.createDirectories(machine.clone.resolve("demo/src/test/java/vmft"));
     Files.writeString(tests.resolve("HostsTest.java"), "@Tag(\"%s\")".formatted("campaign"));
