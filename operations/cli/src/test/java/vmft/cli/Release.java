@@ -21,16 +21,22 @@ import vmft.trace.TraceReader;
  * FOLDER/COMMIT} instead, if that exists. The path is relative to the clone.
  */
 enum Release {
-  A8F80D7("a8f80d7", "torture: round 4400 steady c1d1172c07213f05"),
-  DE3C8AB0("de3c8ab0", "torture: round 4400 steady 6312c98cf16b14ea"),
-  V8AE2B1E2("8ae2b1e2", "torture: round 2200 steady ef7000692a46d2cf"),
-  /** Version 1.0.0. */
-  D59513D0("d59513d0", "torture: round 4400 steady 6312c98cf16b14ea"),
-  /** Version 1.1.0. */
-  V9120E5E7("9120e5e7", "torture: round 2200 steady ef7000692a46d2cf");
+  A8F80D7("0", "a8f80d7", "torture: round 4400 steady c1d1172c07213f05"),
+  DE3C8AB0("0", "de3c8ab0", "torture: round 4400 steady 6312c98cf16b14ea"),
+  V8AE2B1E2("0", "8ae2b1e2", "torture: round 2200 steady ef7000692a46d2cf"),
+  D59513D0("1.0.0", "d59513d0", "torture: round 4400 steady 6312c98cf16b14ea"),
+  V9120E5E7("1.1.0", "9120e5e7", "torture: round 2200 steady ef7000692a46d2cf"),
+  V06E0D366("1.2.0", "06e0d366", "torture: round 4400 steady 6312c98cf16b14ea");
+
+  /** The release that CI upgrades from. {@link ReleaseTest} insists that it is the newest one. */
+  static final Release LAST = values()[values().length - 1];
 
   static final Path CLONE = Path.of("../..").toAbsolutePath().normalize();
 
+  /** The version in pom.xml; 0 for the releases before 1.0.0. */
+  final String version;
+
+  /** What {@code tools/release} builds. A release cannot name its own commit, only its version. */
   private final String commit;
 
   /** A report that follows the kept snapshot. */
@@ -42,12 +48,14 @@ enum Release {
    */
   record Snapshot(Path file, Path image, String report) {}
 
-  Release(String commit, String keptReport) {
+  Release(String version, String commit, String keptReport) {
+    this.version = version;
     this.commit = commit;
     this.keptReport = keptReport;
   }
 
-  private Optional<Path> kept() {
+  /** The folder with the saved files of this release, if there is one. */
+  Optional<Path> kept() {
     return Optional.ofNullable(System.getProperty("vmft.releasedData"))
         .map(folder -> CLONE.resolve(folder).resolve(commit))
         .filter(Files::isDirectory);

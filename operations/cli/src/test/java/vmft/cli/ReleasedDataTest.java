@@ -2,6 +2,7 @@ package vmft.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.BufferedReader;
@@ -10,8 +11,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,12 +53,47 @@ class ReleasedDataTest {
     assertThat(replay(trace).get("endedInOrder").asBoolean()).isTrue();
   }
 
-  /** Its board and engine are still today's. A home without {@code tools/release} has no other. */
+  /** Their boards and engines are today's. A home without {@code tools/release} has no other. */
   @ParameterizedTest
-  @CsvSource({"clock, 1", "privileged-paging, 1", "harts-short, 4"})
-  void tracesOfTheLastReleaseReplayOnThisEngine(String guest, String harts) throws Exception {
-    Path trace = Release.V9120E5E7.trace(scratch, guest, "--smp", harts);
+  @CsvSource({
+    "V9120E5E7, clock, 1",
+    "V9120E5E7, privileged-paging, 1",
+    "V9120E5E7, harts-short, 4",
+    "V06E0D366, clock, 1",
+    "V06E0D366, privileged-paging, 1",
+    "V06E0D366, harts-short, 4",
+    "V06E0D366, hello-amd64, 1",
+    "V06E0D366, privileged-amd64, 1"
+  })
+  void tracesOfRecentReleasesReplayOnThisEngine(Release release, String guest, String harts)
+      throws Exception {
+    Path trace = release.trace(scratch, guest, "--smp", harts);
     assertThat(replay(scratch, trace).get("endedInOrder").asBoolean()).isTrue();
+  }
+
+  /**
+   * Linux and six programs on two amd64 harts. An AMD processor has recorded them, so a replay on
+   * Intel's compares the two vendors. Only the saved files have this trace.
+   */
+  @TestFactory
+  Stream<DynamicTest> programsThatAnotherProcessorHasRecordedReplay() {
+    return Release.V06E0D366.kept().stream()
+        .map(folder -> dynamicTest("programs", () -> replayPrograms(folder)));
+  }
+
+  private static void replayPrograms(Path folder) throws Exception {
+    ProcessBuilder unpack = new ProcessBuilder("tar", "-xf", folder + "/programs.tar.xz");
+    assertThat(unpack.directory(scratch.toFile()).start().waitFor()).isZero();
+    Path guest = scratch.resolve("programs");
+
+    JsonNode result =
+        replayWith(
+            scratch,
+            folder.resolve("programs.trace"),
+            List.of("--image", guest + "/Image", "--initrd", guest + "/initramfs.cpio"));
+
+    assertThat(result.get("endedInOrder").asBoolean()).isTrue();
+    assertThat(result.get("count").asLong()).isGreaterThan(2_000_000_000);
   }
 
   @Test
@@ -90,9 +129,14 @@ class ReleasedDataTest {
   }
 
   private static JsonNode replay(Path home, Path trace, String... options) throws Exception {
+    List<String> all = new ArrayList<>(List.of("--image", Release.imageOf(trace).toString()));
+    all.addAll(List.of(options));
+    return replayWith(home, trace, all);
+  }
+
+  private static JsonNode replayWith(Path home, Path trace, List<String> options) throws Exception {
     List<String> arguments = new ArrayList<>(List.of("replay", trace.toString(), "--json"));
-    arguments.addAll(List.of("--image", Release.imageOf(trace).toString()));
-    arguments.addAll(List.of(options));
+    arguments.addAll(options);
     Process replay = vmft(home, arguments);
     String output = new String(replay.getInputStream().readAllBytes(), UTF_8);
     assertThat(replay.waitFor()).as(output).isZero();

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,12 +16,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import vmft.core.FreePorts;
 import vmft.json.Json;
 
@@ -44,10 +44,11 @@ class ReleasedFoldersTest {
   private final List<Computer> computers = new ArrayList<>();
   private final Map<Computer, Computer.Command> services = new HashMap<>();
 
-  @BeforeAll
-  static void buildReleases() throws Exception {
-    Release.V8AE2B1E2.build();
-    Release.D59513D0.build();
+  /** The releases before the last one that have detached machines. */
+  static Set<Release> earlier() {
+    Set<Release> releases = EnumSet.range(Release.V8AE2B1E2, Release.LAST);
+    releases.remove(Release.LAST);
+    return releases;
   }
 
   @AfterEach
@@ -55,9 +56,20 @@ class ReleasedFoldersTest {
     Computer.powerOff(computers);
   }
 
+  @Test
+  void volumeOnOneComputerOpensWithUpAndRun() throws Exception {
+    openVolume(Release.LAST);
+  }
+
   @ParameterizedTest
-  @EnumSource(names = {"V8AE2B1E2", "D59513D0"})
-  void volumeOnOneComputerOpensWithUpAndRun(Release release) throws Exception {
+  @MethodSource("earlier")
+  @Tag("campaign")
+  void volumeOfAnEarlierReleaseOpensWithUpAndRun(Release release) throws Exception {
+    openVolume(release);
+  }
+
+  private void openVolume(Release release) throws Exception {
+    release.build();
     // Commands find the replicas of all processes of this user by the name of their machine.
     String name = "notes" + ProcessHandle.current().pid();
     String service = name + " --package busybox --memory 192";
@@ -92,10 +104,20 @@ class ReleasedFoldersTest {
     assertThat(volume).doesNotExist();
   }
 
-  /** The guest {@code echo} numbers its lines, which shows whether it has kept its memory. */
+  @Test
+  void hostsContinueStoppedAndDurableMachines() throws Exception {
+    continueMachines(Release.LAST);
+  }
+
   @ParameterizedTest
-  @EnumSource(names = {"V8AE2B1E2", "D59513D0"})
-  void hostsContinueStoppedAndDurableMachines(Release release) throws Exception {
+  @MethodSource("earlier")
+  @Tag("campaign")
+  void hostsContinueTheMachinesOfAnEarlierRelease(Release release) throws Exception {
+    continueMachines(release);
+  }
+
+  /** The guest {@code echo} numbers its lines, which shows whether it has kept its memory. */
+  private void continueMachines(Release release) throws Exception {
     Path image = randomImage();
     createHosts(release);
     Computer a = computers.get(0);
@@ -144,13 +166,14 @@ class ReleasedFoldersTest {
 
   @Test
   void hostsOfTheLastReleaseAreUpgradedWhileMachinesRun() throws Exception {
-    upgradeRunningHosts(Release.D59513D0);
+    upgradeRunningHosts(Release.LAST);
   }
 
-  @Test
+  @ParameterizedTest
+  @MethodSource("earlier")
   @Tag("campaign")
-  void hostsOfAnEarlierReleaseAreUpgradedWhileMachinesRun() throws Exception {
-    upgradeRunningHosts(Release.V8AE2B1E2);
+  void hostsOfAnEarlierReleaseAreUpgradedWhileMachinesRun(Release release) throws Exception {
+    upgradeRunningHosts(release);
   }
 
   private void upgradeRunningHosts(Release release) throws Exception {
@@ -225,6 +248,7 @@ class ReleasedFoldersTest {
   }
 
   private void createHosts(Release release) throws IOException, InterruptedException {
+    release.build();
     try (Computer admin = new Computer(folder)) {
       admin.install(release);
       admin.run(

@@ -45,6 +45,20 @@ class ReleaseToolTest {
   }
 
   @Test
+  void versionStandsForTheCommitThatSetsIt() throws Exception {
+    String set = "echo '  <version>%s</version>' >pom.xml && " + COMMIT + "version";
+    String commit =
+        machine
+            .bash("git init -q && " + set.formatted("1.3.0") + " && git rev-parse HEAD")
+            .out()
+            .strip();
+    assertThat(machine.bash(COMMIT + "later && " + set.formatted("1.4.0")).exit()).isZero();
+
+    assertThat(release("1.3.0").err()).contains("building vmft 1.3.0+" + commit.substring(0, 7));
+    assertThat(release("1.5.0").err()).contains("sets the version 1.5.0").hasLineCount(1);
+  }
+
+  @Test
   void skippedArchivesAreAddedOnRequest() throws Exception {
     String commit =
         machine.bash("git init -q && " + COMMIT + "old && git rev-parse HEAD").out().strip();
