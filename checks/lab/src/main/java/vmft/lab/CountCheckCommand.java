@@ -4,6 +4,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import vmft.cli.ConsoleOptions;
 import vmft.cli.ExitStatus;
+import vmft.cli.FurtherDisksOption;
 import vmft.cli.MachineOptions;
 import vmft.cli.Subcommand;
 import vmft.conformance.CountCheck;
@@ -27,6 +28,7 @@ import vmft.tls.TlsSettings;
     })
 final class CountCheckCommand extends Subcommand {
   @Mixin private MachineOptions options;
+  @Mixin FurtherDisksOption furtherDisks;
   @Mixin private ConsoleOptions consoleOptions;
 
   @Override

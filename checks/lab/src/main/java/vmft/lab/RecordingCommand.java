@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.cli.ExitStatus;
+import vmft.cli.FurtherDisksOption;
 import vmft.cli.MachineOptions;
 import vmft.cli.Ranges;
 import vmft.cli.Subcommand;
@@ -39,6 +40,7 @@ abstract class RecordingCommand extends Subcommand {
   private static final int PROGRESS_SECONDS = 10;
 
   @Mixin MachineOptions options;
+  @Mixin FurtherDisksOption furtherDisks;
 
   @Option(
       names = "--seconds",

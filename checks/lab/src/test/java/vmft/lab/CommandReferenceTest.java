@@ -25,7 +25,7 @@ class CommandReferenceTest {
 
       <!-- CommandReferenceTest generates this page from the help of the commands. -->
 
-      Reference for all commands. `./vmft COMMAND --help` explains each option, and gives its default.
+      Reference for all commands. `./vmft help --all COMMAND` explains each option, and gives its default.
       The tables leave out `--certs` and `--insecure`, which [choose how to reach other hosts](SECURITY.md#set-it-up).
       """;
   private static final Set<String> COMMON = Set.of("--help", "--version", "--certs", "--insecure");
@@ -74,7 +74,7 @@ class CommandReferenceTest {
   private String options(CommandSpec command) {
     Set<String> ofUp = up.optionsMap().keySet();
     long shared = command.optionsMap().keySet().stream().filter(ofUp::contains).count();
-    boolean isLikeUp = shared > ofUp.size() / 3;
+    boolean isLikeUp = shared > ofUp.size() * 2 / 5;
     String own =
         command.options().stream()
             .filter(it -> !it.hidden())

@@ -61,6 +61,21 @@ class HelpTest {
   }
 
   @Test
+  void helpOfUpIsShortAndNamesTheOptionsThatItExplainsOnRequest() {
+    CommandLine up = vmft.getSubcommands().get("up");
+    String usual = up.getUsageMessage();
+    StringWriter all = new StringWriter();
+    assertThat(vmft.setOut(new PrintWriter(all)).execute("help", "--all", "up")).isZero();
+
+    assertThat(usual.lines()).hasSizeLessThanOrEqualTo(80).allMatch(line -> line.length() <= 80);
+    assertThat(usual).contains("help --all up").doesNotContain("--virtio=");
+    assertThat(all.toString()).contains("--virtio=");
+    assertThat(up.getCommandSpec().options())
+        .filteredOn(it -> !it.usageHelp() && !it.versionHelp())
+        .allSatisfy(it -> assertThat(usual).contains(it.longestName()));
+  }
+
+  @Test
   void commandsForDevelopersHaveAListOfTheirOwn() {
     StringWriter out = new StringWriter();
     assertThat(vmft.setOut(new PrintWriter(out)).execute("dev")).isZero();

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.core.Failure;
@@ -18,7 +19,10 @@ import vmft.run.ReplicaSetup.Surroundings;
 import vmft.trace.TraceHeader;
 
 @Command(name = "backup", description = "Follow a primary, and take over its machine if it fails.")
-final class BackupCommand extends PairCommand implements ProtectedRun.Role {
+final class BackupCommand extends Subcommand implements ProtectedRun.Role {
+  @Mixin private ReplicaOptions own;
+  @Mixin private PairOptions pair;
+
   @Option(
       names = "--listen",
       paramLabel = "HOST:PORT",
@@ -43,7 +47,7 @@ final class BackupCommand extends PairCommand implements ProtectedRun.Role {
 
   @Override
   public Integer call() throws InterruptedException {
-    return run(this);
+    return pair.run(own, this, () -> join == null ? null : arbiterOfMachine());
   }
 
   @Override
@@ -57,13 +61,9 @@ final class BackupCommand extends PairCommand implements ProtectedRun.Role {
   }
 
   /** A new backup may use other arbiter replicas than the machine so far. */
-  @Override
-  String arbiter() {
-    if (join == null) {
-      return super.arbiter();
-    }
+  private String arbiterOfMachine() {
     try {
-      return MachineOffer.ask(join, options().tls(), PATIENCE).arbiterFor(join);
+      return MachineOffer.ask(join, own.machine().tls(), PATIENCE).arbiterFor(join);
     } catch (IOException e) {
       throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }
@@ -71,8 +71,8 @@ final class BackupCommand extends PairCommand implements ProtectedRun.Role {
 
   @Override
   public PreparedMachine prepare() {
-    if (join == null || options().namedFiles().isStartable()) {
-      return described(null);
+    if (join == null || own.machine().namedFiles().isStartable()) {
+      return own.described(null);
     }
     refuse(
         option ->
@@ -80,9 +80,11 @@ final class BackupCommand extends PairCommand implements ProtectedRun.Role {
                 && (MachineOptions.isSetting(option) || MachineOptions.isFile(option)),
         " needs a GUEST; without one, the machine keeps the settings it has");
     try {
-      OfferedMachine offered = OfferedMachine.fetch(join, options().tls(), PATIENCE);
-      return (isGiven("--disk") ? offered.withDisk(value("--disk")) : offered)
-          .prepare(givenNetwork());
+      OfferedMachine offered = OfferedMachine.fetch(join, own.machine().tls(), PATIENCE);
+      return (isGiven("--disk")
+              ? offered.withDisk(typed().matchedOptionValue("--disk", ""))
+              : offered)
+          .prepare(own.givenNetwork());
     } catch (IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     } catch (IOException e) {
@@ -116,5 +118,10 @@ final class BackupCommand extends PairCommand implements ProtectedRun.Role {
     } catch (IOException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
+  }
+
+  @Override
+  public void started(RunningReplica replica, Surroundings with) {
+    PairOptions.guard(replica, with, own.events());
   }
 }

@@ -9,7 +9,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Parameters;
 import vmft.control.ThisHost;
 import vmft.host.records.Setting;
 import vmft.net.PortRange;
@@ -19,7 +21,7 @@ import vmft.service.ArchitectureChoice;
 import vmft.service.Outline;
 import vmft.service.guest.GuestBuilder;
 
-/** Reads the options of {@link UpCommand} with its code, and prints the result. */
+/** Reads the options of {@code up} with its {@link UpArguments}, and prints the result. */
 @Command(
     name = "config",
     description = {
@@ -34,19 +36,35 @@ import vmft.service.guest.GuestBuilder;
       "  ${vmft} config --file compose.yaml",
       "  ${vmft} config cache --container redis:8 --publish 6379:6379"
     })
-final class ConfigCommand extends UpCommand {
+final class ConfigCommand extends Subcommand {
+  @Mixin private ReplicaOptions own;
+  @Mixin private UpOptions upOptions;
+  @Mixin private ServiceOptions service;
+  @Mixin private ProtocolOptions protocol;
+
+  @Mixin
+  @SuppressWarnings("UnusedVariable") // printed like every typed option
+  private VerboseOption verbose;
+
+  @Parameters(index = "1..*", paramLabel = "-- COMMAND", description = ServiceOptions.COMMAND)
+  @SuppressWarnings("UnusedVariable") // read by the mixin
+  private List<String> command;
+
   private final List<String> lines = new ArrayList<>();
+  private UpArguments up;
 
   @Override
   public Integer call() {
-    checkChangeOfArchitecture();
-    boolean local = ThisHost.list(options().tls()).isEmpty();
+    up =
+        new UpArguments(
+            this, own.machine(), upOptions, service, protocol, own.givenNetwork(), this::note);
+    boolean local = ThisHost.list(own.machine().tls()).isEmpty();
     if (local) {
-      checkForThisComputer();
+      up.checkForThisComputer();
     } else {
-      checkForList();
+      up.checkForList();
     }
-    if (service().areGiven()) {
+    if (service.areGiven()) {
       describeServices(local);
     } else {
       describeGuest(local);
@@ -56,18 +74,18 @@ final class ConfigCommand extends UpCommand {
   }
 
   private void describeServices(boolean local) {
-    String name = upOptions().name(options());
-    boolean isNamed = options().guest() != null || isGiven("--name");
-    service().check(options().guest() == null ? name : options().guest());
-    options().forgetGuest();
-    Application application = service().application(this::note);
+    String name = up.name();
+    boolean isNamed = own.machine().guest() != null || isGiven("--name");
+    service.check(own.machine().guest() == null ? name : own.machine().guest());
+    own.machine().forgetGuest();
+    Application application = service.application(this::note);
     ArchitectureFacts facts = facts(name);
     if (isNamed) {
       add("name", name);
     } else {
       facts = new ArchitectureFacts(Optional.empty(), facts.obstacle());
     }
-    ArchitectureChoice choice = service().choose(name, options().wanted(), facts, application);
+    ArchitectureChoice choice = service.choose(name, own.machine().wanted(), facts, application);
     add(
         "architecture",
         choice.processor()
@@ -75,8 +93,8 @@ final class ConfigCommand extends UpCommand {
             + choice.reason()
             + choice.proviso(application).map(it -> "; " + it).orElse(""));
     ServiceGuest guest = ServiceGuest.of(application);
-    upOptions().adopt(guest, givenNetwork());
-    Map<Setting, String> settings = new TreeMap<>(order(local).request().given());
+    upOptions.adopt(guest, up.network());
+    Map<Setting, String> settings = new TreeMap<>(up.order(local).request().given());
     if (facts.existing().isEmpty()) {
       settings.putIfAbsent(
           Setting.MEMORY, Integer.toString(GuestBuilder.usualMemoryMiB(application)));
@@ -89,20 +107,20 @@ final class ConfigCommand extends UpCommand {
   }
 
   private void describeGuest(boolean local) {
-    String name = upOptions().name(options());
+    String name = up.name();
     add("name", name);
-    var existing = options().hasGuest() ? Optional.empty() : facts(name).existing();
+    var existing = own.machine().hasGuest() ? Optional.empty() : facts(name).existing();
     if (existing.isPresent()) {
       add("architecture", existing.get() + ", as before");
     } else {
-      add("guest", options().hint()); // or says which guests there are
-      add("architecture", options().architecture() + ", as its guest is");
+      add("guest", own.machine().hint()); // or says which guests there are
+      add("architecture", own.machine().architecture() + ", as its guest is");
     }
-    addMachine(order(local).request().given());
+    addMachine(up.order(local).request().given());
   }
 
   private ArchitectureFacts facts(String name) {
-    ListedMachines list = ListedMachines.ask(options().tls(), name);
+    ListedMachines list = ListedMachines.ask(own.machine().tls(), name);
     list.failure()
         .ifPresent(
             it ->

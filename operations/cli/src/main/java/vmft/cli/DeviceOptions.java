@@ -16,7 +16,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import vmft.channel.HostAndPort;
 import vmft.core.Failure;
-import vmft.core.Program;
 import vmft.core.VmftException;
 import vmft.device.disk.DiskImage;
 import vmft.device.disk.ImageDisk;
@@ -64,13 +63,6 @@ final class DeviceOptions {
               + " differences from another export first. A backup that joins a running machine"
               + " copies them from the live replica's disk. See docs/reference/DISK.md.")
   private String disk;
-
-  @Option(
-      names = "--add-disk",
-      paramLabel = SeveralDisks.SYNTAX,
-      description =
-          "Add a further disk to a machine without a backup. Repeatable. Such a machine has no snapshots.")
-  private List<String> furtherDisks = List.of();
 
   @Option(
       names = "--disk-reads",
@@ -122,21 +114,27 @@ final class DeviceOptions {
     tls.useHostsIn(folder);
   }
 
+  private List<String> furtherDisks() {
+    return spec.commandLine()
+        .getParseResult()
+        .matchedOptionValue(FurtherDisksOption.NAME, List.of());
+  }
+
   /** Further disks may need all slots. */
   boolean hasSpareSlot() {
-    return furtherDisks.isEmpty();
+    return furtherDisks().isEmpty();
   }
 
   /** Adds the devices to a configuration. */
   MachineConfig addTo(MachineConfig config, boolean withOutsideDisk) {
     try {
-      if (disk == null && !furtherDisks.isEmpty() && withOutsideDisk) {
+      if (disk == null && !furtherDisks().isEmpty() && withOutsideDisk) {
         throw new IllegalArgumentException("--add-disk needs a first disk; name that with --disk");
       }
       MachineConfig placed =
           config.withSlots(
               virtio == null
-                  ? config.slots().withMoreDisks(furtherDisks.size())
+                  ? config.slots().withMoreDisks(furtherDisks().size())
                   : VirtioSlots.parse(virtio));
       MachineConfig withConsole = placed.withConsole(Console.of(console));
       return disk == null || (isRemote() && !withOutsideDisk)
@@ -158,10 +156,6 @@ final class DeviceOptions {
 
   /** The settings for a disk on a server; empty without one. */
   Map<Setting, String> outsideDisk() {
-    if (!furtherDisks.isEmpty()) {
-      throw VmftException.badInput(
-          Program.named("--add-disk works only without a backup, with ./vmft run"));
-    }
     if (isRemote() && server().isEmpty()) {
       throw VmftException.badInput(
           "--disk with mode=rw works only without a backup; give each replica a copy: --volume PATH:SIZE --volume-from FILE");
@@ -211,13 +205,13 @@ final class DeviceOptions {
   /** Whether the disk is outside the machine. */
   private boolean isRemote() {
     return disk != null
-        && (NbdUri.looksLikeOne(disk) || disk.endsWith(CHANGES_FILE) || !furtherDisks.isEmpty());
+        && (NbdUri.looksLikeOne(disk) || disk.endsWith(CHANGES_FILE) || !furtherDisks().isEmpty());
   }
 
   private RemoteDisk remoteDisk() {
     if (remote == null) { // only once, because it computes the disk's digest
       remote =
-          !furtherDisks.isEmpty()
+          !furtherDisks().isEmpty()
               ? severalFiles()
               : disk.endsWith(CHANGES_FILE) ? changingFile() : connect();
     }
@@ -226,7 +220,7 @@ final class DeviceOptions {
 
   private RemoteDisk severalFiles() {
     SeveralDisks files =
-        SeveralDisks.open(Stream.concat(Stream.of(disk), furtherDisks.stream()).toList());
+        SeveralDisks.open(Stream.concat(Stream.of(disk), furtherDisks().stream()).toList());
     attached = new DiskAttachment.ChangingFile(new FileDiskLink(files.store()));
     return files.config();
   }

@@ -47,6 +47,7 @@ final class ExploreCommand extends Subcommand {
   private static final int BOOT_SECONDS = 600;
 
   @Mixin private MachineOptions options;
+  @Mixin FurtherDisksOption furtherDisks;
 
   @Option(
       names = "--until",

@@ -27,7 +27,9 @@ import vmft.core.Program;
 final class HelpCommand implements Runnable {
   @Spec private CommandSpec spec;
 
-  @Option(names = "--all", description = "List all commands and the exit codes.")
+  @Option(
+      names = "--all",
+      description = "List all commands and the exit codes, or all options of COMMAND.")
   private boolean all;
 
   @Parameters(paramLabel = "COMMAND", description = "The command to explain, such as host init.")
@@ -42,6 +44,7 @@ final class HelpCommand implements Runnable {
     for (String word : words) {
       command = command.getSubcommands().getOrDefault(word, command);
     }
+    new OptionGroups(all).addTo(command);
     spec.commandLine()
         .getOut()
         .append(all && words.isEmpty() ? text("help-all.txt") : command.getUsageMessage())

@@ -35,7 +35,7 @@ import vmft.tls.TlsSettings;
  *
  * @param logs empty for the machine's own folder
  */
-record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
+record LocalUp(UpArguments up, Optional<Path> logs) {
   static final String LIMIT = "One computer protects against the loss of a process only.";
 
   /** Runs a new machine that is named after its guest: NAME, or else NAME-2 and so on. */
@@ -54,9 +54,9 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
   }
 
   int run(LocalMachine machine) throws InterruptedException {
-    upOptions.adoptVolumeOf(machine, command.options().services());
+    up.upOptions().adoptVolumeOf(machine, up.machine().services());
     try {
-      machine.volume().noteOnChange().ifPresent(command::note);
+      machine.volume().noteOnChange().ifPresent(up.command()::note);
       long deadline = LocalHostsCommand.deadline();
       while (true) {
         Optional<Owner> owner = machine.owner();
@@ -66,7 +66,7 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
           replaceOther(machine);
           LocalHostsCommand.awaitEnd(machine, owner);
           deadline = LocalHostsCommand.deadline();
-        } else if (owner.isPresent() || upOptions.detaches()) {
+        } else if (owner.isPresent() || up.upOptions().detaches()) {
           return inBackground(machine, owner.isPresent());
         } else {
           Optional<FolderLock> lock = machine.lock();
@@ -84,13 +84,13 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
 
   /** Ends the services that another {@code up} runs if this one changes them, or else refuses. */
   private void replaceOther(LocalMachine machine) throws InterruptedException {
-    UpOptions.Order order = command.order(true);
+    UpOptions.Order order = up.order(true);
     UpRequest next =
         LocalHostsCommand.withHosts(
             machine,
             LocalHostOptions.of(machine),
             registry ->
-                new ServiceOperator(registry, machine.name(), command::note)
+                new ServiceOperator(registry, machine.name(), up.command()::note)
                     .makeWayFor(order.request(), order.sources()));
     if (next.equals(order.request())) {
       throw VmftException.badInput(
@@ -102,17 +102,15 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
   }
 
   private int inBackground(LocalMachine machine, boolean runs) throws InterruptedException {
-    LocalHostOptions options = LocalHostOptions.of(machine, command.spec);
+    LocalHostOptions options = LocalHostOptions.of(machine, up.command().spec);
     if (runs
-        && (!options.typed().equals(machine.options())
-            || command.tracePath() != null
-            || logs.isPresent())) {
+        && (!options.typed().equals(machine.options()) || trace() != null || logs.isPresent())) {
       throw VmftException.badInput(
           Program.named(
               "%s runs in the background, and its replicas keep their options. To change them, first: ./vmft stop %1$s"),
           machine.name());
     }
-    UpOptions.Order order = command.order(true);
+    UpOptions.Order order = up.order(true);
     if (!runs) {
       requireFreePorts(order);
     }
@@ -122,19 +120,22 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
             options,
             registry -> {
               boolean isUpdate = describe(registry, machine, order);
-              return UpCommand.awaitProtection(registry, machine.name(), isUpdate, command::note);
+              return UpCommand.awaitProtection(
+                  registry, machine.name(), isUpdate, up.command()::note);
             });
-    if (upOptions.detaches()) {
-      command.println(protection);
-      command.note(LIMIT);
+    if (up.upOptions().detaches()) {
+      up.command().println(protection);
+      up.command().note(LIMIT);
       return ExitStatus.OK.code();
     }
-    command.note(protection);
-    command.note(
-        Program.named("It runs in the background, also after this command. To end it: ./vmft stop ")
-            + machine.name());
+    up.command().note(protection);
+    up.command()
+        .note(
+            Program.named(
+                    "It runs in the background, also after this command. To end it: ./vmft stop ")
+                + machine.name());
     String[] watch =
-        command.options().services().isPresent()
+        up.machine().services().isPresent()
             ? new String[] {"logs", "--follow", machine.name()}
             : new String[] {"console", machine.name()};
     return Main.commandLineFor(watch).execute(watch);
@@ -144,27 +145,28 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
       throws IOException, InterruptedException {
     Path folder = logs.orElse(machine.logs());
     try (EmbeddedHosts hosts =
-        LocalHostOptions.of(machine, command.spec)
+        LocalHostOptions.of(machine, up.command().spec)
             .hosts(machine, lock, folder, this::replicaOptions)) {
-      MachineOptions guest = command.options();
+      MachineOptions guest = up.machine();
       boolean temporary =
-          !machine.keepsHosts() && guest.services().isEmpty() && !upOptions.keepsData();
+          !machine.keepsHosts() && guest.services().isEmpty() && !up.upOptions().keepsData();
       Optional<EmbeddedHosts.Image> image =
-          temporary && !command.isGiven("--disk")
+          temporary && !up.command().isGiven("--disk")
               ? Optional.ofNullable(guest.files().disk())
                   .map(it -> new EmbeddedHosts.Image(it, FreePorts.next()))
               : Optional.empty();
       image.ifPresent(it -> guest.devices().useServer(it.uri()));
-      UpOptions.Order order = command.order(true);
+      UpOptions.Order order = up.order(true);
       if (!machine.hasReplicas()) {
         requireFreePorts(order);
       }
-      command.note(
-          "Starting three hosts in this process. %s Logs go to %s".formatted(LIMIT, folder));
-      if (command.tracePath() != null) {
-        command.note(
-            "Each replica records to a file of its own: %s, %1$s.2 and so on"
-                .formatted(command.tracePath()));
+      up.command()
+          .note("Starting three hosts in this process. %s Logs go to %s".formatted(LIMIT, folder));
+      if (trace() != null) {
+        up.command()
+            .note(
+                "Each replica records to a file of its own: %s, %1$s.2 and so on"
+                    .formatted(trace()));
       }
       hosts.start(
           image.isPresent()
@@ -179,15 +181,20 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
         throw e;
       }
       machine.announce(Owner.Kind.FOREGROUND);
-      return new Foreground(machine, hosts, command.err()).run();
+      return new Foreground(machine, hosts, up.command().err()).run();
     }
+  }
+
+  /** Where the first replica records; null for nowhere. */
+  private Path trace() {
+    return up.command().typed().matchedOptionValue("--trace", null);
   }
 
   /** The replicas end with this process, however it ends. */
   private List<String> replicaOptions(int number) {
     List<String> options = new ArrayList<>(List.of("--stop-with-stdin"));
-    if (command.tracePath() != null) {
-      options.add("--trace=" + Tracing.numbered(command.tracePath(), number));
+    if (trace() != null) {
+      options.add("--trace=" + Tracing.numbered(trace(), number));
     }
     return options;
   }
@@ -202,7 +209,7 @@ record LocalUp(UpCommand command, UpOptions upOptions, Optional<Path> logs) {
       machine.setArchitecture(next.get());
     }
     boolean isUpdate =
-        command.describe(registry, machine.name(), new UpOptions.Order(request, order.sources()));
+        up.describe(registry, machine.name(), new UpOptions.Order(request, order.sources()));
     if (next.isPresent() && request.changesArchitecture()) {
       machine.setArchitecture(next.get());
     }

@@ -169,7 +169,9 @@ public final class MachineOptions {
 
   /** Whether an option describes the machine, which keeps it for life. */
   static boolean isSetting(OptionSpec option) {
-    return belongsTo(MachineOptions.class, option) || belongsTo(DeviceOptions.class, option);
+    return belongsTo(MachineOptions.class, option)
+        || belongsTo(DeviceOptions.class, option)
+        || belongsTo(FurtherDisksOption.class, option);
   }
 
   /** Whether an option names a file of the guest, or how to start it. */

@@ -181,11 +181,7 @@ public final class Main implements Callable<Integer> {
   /** Makes help readable: picocli cuts off long descriptions and repeats every option on top. */
   private static void simplifyHelp(CommandLine commandLine) {
     commandLine.getCommandSpec().usageMessage().abbreviateSynopsis(true);
-    if (List.of("up", "protect", "config").contains(commandLine.getCommandName())) {
-      commandLine
-          .getHelpSectionMap()
-          .put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, new OptionGroups());
-    }
+    new OptionGroups(/* explainsAll= */ false).addTo(commandLine);
     Map<String, CommandLine> subcommands = commandLine.getSubcommands();
     if (!subcommands.isEmpty()) {
       commandLine

@@ -5,11 +5,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
+import picocli.CommandLine;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
+import vmft.core.Program;
 
 /**
  * Lists the options of {@code up} by subject, the most common ones first. The subjects cut across
@@ -22,7 +26,7 @@ public final class OptionGroups implements IHelpSectionRenderer {
       Your own service: --package --copy --container --file --profile --env --env-file --user \
       --workdir --sysctl --refresh
       Network: --publish --address --gateway --dns --bridge --switch --mac
-      Disks: --volume --volume-from --disk --disk-reads --add-disk
+      Disks: --volume --volume-from --disk --disk-reads
       Protection: --backups --durable --keep --silence-limit --max-silence --digest-every \
       --full-digest-each
       Changes to an existing machine: --new --discard-memory --discard-disk --no-durable \
@@ -31,8 +35,38 @@ public final class OptionGroups implements IHelpSectionRenderer {
       --trace --verbose --json --stop-with-stdin
       Kernel and board: --kernel --initrd --append --bios --dtb --entry --cpu --virtio --engine \
       --no-reboot --semihosting
-      Other hosts: --certs --insecure --tas
+      Other hosts: --certs --insecure
       """;
+
+  /** The options that {@code --help} explains. It only names the others. */
+  private static final Set<String> USUAL =
+      Set.of(
+          "--detach",
+          "--arch",
+          "--memory",
+          "--package",
+          "--copy",
+          "--container",
+          "--file",
+          "--env",
+          "--publish",
+          "--address",
+          "--volume",
+          "--backups",
+          "--durable");
+
+  private final boolean explainsAll;
+
+  OptionGroups(boolean explainsAll) {
+    this.explainsAll = explainsAll;
+  }
+
+  /** Lets the help of {@code up}, and of the commands with its options, use these groups. */
+  void addTo(CommandLine command) {
+    if (List.of("up", "protect", "config").contains(command.getCommandName())) {
+      command.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, this);
+    }
+  }
 
   /** The visible options by subject. Those without a subject come last, as "Other options". */
   public static Map<String, List<OptionSpec>> of(CommandSpec command) {
@@ -56,13 +90,35 @@ public final class OptionGroups implements IHelpSectionRenderer {
   @Override
   public String render(Help help) {
     StringBuilder text = new StringBuilder();
+    List<String> further = new ArrayList<>();
     of(help.commandSpec())
         .forEach(
             (subject, options) -> {
               Help.Layout layout = help.createDefaultLayout();
-              layout.addOptions(options, help.parameterLabelRenderer());
-              text.append("%n%s:%n%s".formatted(subject, layout));
+              for (OptionSpec option : options) {
+                if (explainsAll) {
+                  layout.addOption(option, help.parameterLabelRenderer());
+                } else if (USUAL.contains(option.longestName())) {
+                  layout.addOption(shortened(option), help.parameterLabelRenderer());
+                } else if (!option.usageHelp() && !option.versionHelp()) {
+                  further.add(option.longestName());
+                }
+              }
+              if (layout.textTable().rowCount() > 0) {
+                text.append("%n%s:%n%s".formatted(subject, layout));
+              }
             });
+    if (!further.isEmpty()) {
+      text.append(
+              Program.named("%n'./vmft help --all %s' has the details, and explains these, too:%n")
+                  .formatted(help.commandSpec().name()))
+          .append(String.join(" ", further).replaceAll("(.{1,77})( |$)", "  $1\n"));
+    }
     return text.toString();
+  }
+
+  /** The option with only the first sentence of its description. */
+  private static OptionSpec shortened(OptionSpec option) {
+    return option.toBuilder().description(option.description()[0].split("(?<=\\.) ", 2)[0]).build();
   }
 }

@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.core.VmftException;
@@ -16,9 +17,12 @@ import vmft.run.ReplicaSetup.Surroundings;
 import vmft.trace.TraceHeader;
 
 @Command(name = "primary", description = "Start a machine that a backup on another host protects.")
-final class PrimaryCommand extends PairCommand implements ProtectedRun.Role {
+final class PrimaryCommand extends Subcommand implements ProtectedRun.Role {
   /** The name and its unique suffix must fit into a {@link vmft.net.TermFrame}. */
   private static final int MAX_NAME = 100;
+
+  @Mixin private ReplicaOptions own;
+  @Mixin private PairOptions pair;
 
   @Option(
       names = "--backup",
@@ -51,7 +55,7 @@ final class PrimaryCommand extends PairCommand implements ProtectedRun.Role {
 
   @Override
   public Integer call() throws InterruptedException {
-    return run(this);
+    return pair.run(own, this, () -> null);
   }
 
   @Override
@@ -77,7 +81,7 @@ final class PrimaryCommand extends PairCommand implements ProtectedRun.Role {
       throw VmftException.badInput(
           "--name has a line break or another control character; choose a name of printable characters");
     }
-    return described(name);
+    return own.described(name);
   }
 
   @Override
@@ -95,5 +99,10 @@ final class PrimaryCommand extends PairCommand implements ProtectedRun.Role {
             .orElseThrow(() -> new IOException("another replica has started this machine"));
     with.events().ready("", 0);
     return replica;
+  }
+
+  @Override
+  public void started(RunningReplica replica, Surroundings with) {
+    PairOptions.guard(replica, with, own.events());
   }
 }

@@ -1,9 +1,15 @@
 package vmft.cli;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import vmft.channel.HostAndPort;
+import vmft.event.EventSink;
+import vmft.run.MachineOffer.Services;
 
 /** {@code vmft up} on this computer, whether or not that has a list of hosts. */
 @Command(
@@ -20,7 +26,33 @@ import picocli.CommandLine.Option;
       "",
       "Example: ${vmft} protect linux-nginx --publish 8080:80"
     })
-final class ProtectCommand extends UpCommand {
+final class ProtectCommand extends Subcommand {
+  @Mixin private MachineOptions machine;
+  @Mixin private UpOptions upOptions;
+  @Mixin private ServiceOptions service;
+  @Mixin private ProtocolOptions protocol;
+
+  @Parameters(index = "1..*", paramLabel = "-- COMMAND", description = ServiceOptions.COMMAND)
+  @SuppressWarnings("UnusedVariable") // read by the mixin
+  private List<String> command;
+
+  @Option(names = "--switch", paramLabel = "HOST:PORT", description = ReplicaOptions.SWITCH)
+  private HostAndPort switchAddress;
+
+  @Option(
+      names = "--trace",
+      paramLabel = "FILE",
+      description = "Record the log of each replica to a file of its own: FILE, FILE.2 and so on.")
+  @SuppressWarnings("UnusedVariable") // read by LocalUp
+  private Path trace;
+
+  @Option(
+      names = "--interactive",
+      hidden = true,
+      description = "Forward stdin to the console, as without this option.")
+  @SuppressWarnings("UnusedVariable") // scripts for earlier releases have it
+  private boolean interactive;
+
   @Option(
       names = "--dir",
       paramLabel = "DIR",
@@ -32,7 +64,10 @@ final class ProtectCommand extends UpCommand {
     if (isGiven("--detach")) {
       refuse(option -> option.longestName().equals("--dir"), " cannot be combined with --detach");
     }
-    return onThisComputer(
-        true, Optional.ofNullable(directory).map(it -> RunFolder.create(spec, it)));
+    Services network =
+        switchAddress == null ? Services.NONE : new Services(null, switchAddress.toString(), null);
+    return new UpArguments(
+            this, machine, upOptions, service, protocol, network, EventSink.human(System.err)::note)
+        .onThisComputer(true, Optional.ofNullable(directory).map(it -> RunFolder.create(spec, it)));
   }
 }

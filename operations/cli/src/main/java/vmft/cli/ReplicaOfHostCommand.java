@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.control.Registry;
 import vmft.host.HostService;
@@ -25,7 +26,10 @@ import vmft.tls.TlsSettings;
     hidden = true,
     description =
         "Run this host's replica of a detached machine. '${vmft} host' does that by itself.")
-final class ReplicaOfHostCommand extends AgentCommand {
+final class ReplicaOfHostCommand extends Subcommand {
+  @Mixin private ReplicaOptions own;
+  @Mixin private ProtocolOptions protocol;
+
   @Option(
       names = "--machine",
       paramLabel = "NAME",
@@ -63,32 +67,29 @@ final class ReplicaOfHostCommand extends AgentCommand {
     return JavaCommand.inOwnSession(JavaCommand.REPLICA, arguments);
   }
 
-  @Override
-  Audience humanAudience() {
-    return Audience.HOST;
-  }
-
   /** A host may have many machines. */
-  @Override
-  ProtocolSettings settings() {
-    return super.settings().withFewSignals();
+  private ProtocolSettings settings() {
+    return protocol.settings().withFewSignals();
   }
 
   @Override
   public Integer call() throws InterruptedException {
     TlsSettings.ignoreSystemAuthorities();
     if (localHost != null) {
-      options().devices().useHostsIn(localHost);
+      own.machine().devices().useHostsIn(localHost);
     }
     return ListedHosts.with(
-        options().tls(),
+        own.machine().tls(),
         registry -> name != null || standBy(registry) ? run(registry) : ExitStatus.OK.code());
   }
 
   private int run(Registry registry) throws InterruptedException {
-    watchStdin();
-    return runAgent(
+    own.watchStdin();
+    return AgentRun.run(
         registry,
+        own,
+        Audience.HOST,
+        settings(),
         new Agent.Assignment(
             ListedHosts.requireName(name), false, Optional.empty(), Services.NONE));
   }

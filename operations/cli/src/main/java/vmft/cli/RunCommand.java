@@ -44,6 +44,7 @@ import vmft.run.MachineOffer.Services;
 import vmft.run.Network;
 import vmft.run.PreparedMachine;
 import vmft.run.ReplicaSetup;
+import vmft.run.ReplicaSetup.Audience;
 import vmft.run.ReplicaSetup.Surroundings;
 import vmft.setup.Engine;
 import vmft.store.ImageIdentity;
@@ -55,7 +56,7 @@ import vmft.trace.TraceHeader.Role;
 import vmft.trace.TraceReader;
 
 @Command(name = "run", description = "Run a guest without a backup, until it powers off.")
-final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
+final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
   private static final int FULL_EACH = 16;
 
   /** Keeps the time for digests of memory at about 1 % of the run. */
@@ -64,6 +65,8 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   /** Guests that end earlier are small programs, and start faster without a listener. */
   private static final Duration TIME_WITHOUT_LISTENER = Duration.ofSeconds(1);
 
+  @Mixin private ReplicaOptions own;
+  @Mixin FurtherDisksOption furtherDisks;
   @Mixin private UplinkOptions uplinks;
   @Mixin private ServiceOptions service;
 
@@ -153,8 +156,8 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
           " cannot be combined with --from: the machine keeps its guest");
     }
     service.buildFor(
-        options(), () -> ArchitectureFacts.of(LocalMachine.named(options().guestName())));
-    Optional<ServiceGuest> services = from == null ? options().services() : Optional.empty();
+        own.machine(), () -> ArchitectureFacts.of(LocalMachine.named(own.machine().guestName())));
+    Optional<ServiceGuest> services = from == null ? own.machine().services() : Optional.empty();
     if (services.isEmpty() && volume != null) {
       throw VmftException.badInput(
           Program.named(
@@ -164,7 +167,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
   }
 
   private int runServices(ServiceGuest guest) throws InterruptedException {
-    String name = options().guestName();
+    String name = own.machine().guestName();
 
     if (isGiven("--switch") || isGiven("--bridge")) {
       guest.requireNoPrivatePorts();
@@ -176,9 +179,10 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       refuse(
           option -> option.longestName().equals("--volume"),
           " cannot be combined with --disk; the guest has one disk");
-      if (!String.valueOf(value("--append"))
+      if (!typed()
+          .matchedOptionValue("--append", "")
           .contains("vmft.volume=")) { // else the caller has chosen all of them
-        options().addBootArguments("vmft.once vmft.volume=" + guest.volume().path());
+        own.machine().addBootArguments("vmft.once vmft.volume=" + guest.volume().path());
       }
       return runMachine();
     }
@@ -190,12 +194,12 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
         kept.check(volume, !guest.routed());
       }
       VolumeSetting used = volume != null ? volume : kept.setting().orElse(guest.volume());
-      machine.requireArchitecture(options().architecture());
-      machine.setArchitecture(options().architecture());
+      machine.requireArchitecture(own.machine().architecture());
+      machine.setArchitecture(own.machine().architecture());
       kept.prepare(used);
       machine.announce(LocalMachine.Owner.Kind.OTHER);
-      options().addBootArguments("vmft.once vmft.volume=" + used.path());
-      options().devices().useDisk(kept.image());
+      own.machine().addBootArguments("vmft.once vmft.volume=" + used.path());
+      own.machine().devices().useDisk(kept.image());
       return runMachine();
     } catch (IOException e) {
       throw machine.failure(e);
@@ -221,16 +225,19 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
 
   private int runMachine() throws InterruptedException {
     if (deviceTree != null && from == null) {
-      options().writeDeviceTree(deviceTree);
+      own.machine().writeDeviceTree(deviceTree);
       return ExitStatus.OK.code();
     }
     OutputFiles.requireOwn(typed()); // before the pid file
-    watchStdin();
+    own.watchStdin();
     digests = digests();
     writePidFile();
     int code;
     try {
-      code = exitCode(setup().run(from == null ? described(null) : restored(), this, this::start));
+      code =
+          ReplicaOptions.exitCode(
+              own.setup(Audience.OPERATOR)
+                  .run(from == null ? own.described(null) : restored(), this, this::start));
     } finally {
       OutputFiles.unlock(traceLock);
     }
@@ -263,7 +270,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     MachineIdentity self = machine.self();
     // Whatever else can fail comes before an old trace is replaced.
     debugger = gdb == null ? null : new MachineDebugger(gdb, stopped, with.events()::note);
-    traceLock = OutputFiles.lockTrace(tracePath());
+    traceLock = OutputFiles.lockTrace(own.tracePath());
     Consumer<LogEntry> log = with.tracing().begin(self, Role.UNPROTECTED, machine.guestFiles());
     machine.disk().begin(self);
     World world =
@@ -292,7 +299,7 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
 
   @Override
   public void started(RunningReplica replica, Surroundings with) throws InterruptedException {
-    if (hasServices && gdb == null && !events().json()) {
+    if (hasServices && gdb == null && !own.events().json()) {
       CleanStop.onSignals(with.control()::mail, with.events()::note);
     }
     if (gdb == null) { // it may set the machine back to before a checkpoint
@@ -313,8 +320,8 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
       replica.acceptBackup(
           ImageIdentity.startingFrom(null, with.prepared().self()),
           listen == null ? HostAndPort.parse("127.0.0.1:0") : listen,
-          options().tls(),
-          ArbiterWatch.claimers(ProtocolSettings.defaults(), options().tls(), with.events()));
+          own.machine().tls(),
+          ArbiterWatch.claimers(ProtocolSettings.defaults(), own.machine().tls(), with.events()));
     } catch (IOException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
@@ -339,18 +346,18 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
                       + " switch"));
     }
     try {
-      UplinkOptions.ConnectedSwitch own =
+      UplinkOptions.ConnectedSwitch ethernet =
           uplinks.start(
               new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
               TlsSettings.LOCAL_ONLY,
               Optional.empty(),
               sink::note);
-      Network network = Network.attach(own.server().address(), input, TlsSettings.LOCAL_ONLY);
+      Network network = Network.attach(ethernet.server().address(), input, TlsSettings.LOCAL_ONLY);
       return new Network(
           network.cable(),
           () -> {
             network.close();
-            own.close();
+            ethernet.close();
           });
     } catch (IOException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
@@ -372,15 +379,15 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
 
   /** The new machine's own trace, if there is one, starts from the state saved here. */
   private PreparedMachine leaveRecording() throws InterruptedException {
-    Path own = tracePath();
+    Path trace = own.tracePath();
     try (TraceFolder temporary = TraceFolder.of(null)) {
-      Path state = own == null ? temporary.file("state") : SnapshotFile.startOf(own);
+      Path state = trace == null ? temporary.file("state") : SnapshotFile.startOf(trace);
       TraceCommand.read(
           from,
           err(),
-          trace -> {
-            TracedMachine.of(from, trace.header(), options().namedFiles())
-                .save(trace, at == null ? Moment.END : at, state);
+          recording -> {
+            TracedMachine.of(from, recording.header(), own.machine().namedFiles())
+                .save(recording, at == null ? Moment.END : at, state);
             return ExitStatus.OK.code();
           });
       return restored(state);
@@ -391,15 +398,15 @@ final class RunCommand extends ReplicaCommand implements ReplicaSetup.Steps {
     SnapshotFile saved = SnapshotFile.open(snapshot);
     TraceHeader description = saved.description();
     Machine machine =
-        TracedMachine.of(snapshot, description, options().namedFiles())
+        TracedMachine.of(snapshot, description, own.machine().namedFiles())
             .create(Engine.of(description.identity().engine()).here());
     MachineId copy = MachineId.create(description.identity().machine().name());
     return new PreparedMachine(
         machine,
         saved.identity(copy, machine.engineIdentity()),
         description.guestFiles(),
-        machine.hasRemoteDisk() ? copyOfVolume(snapshot, machine) : options().disk(),
-        services(),
+        machine.hasRemoteDisk() ? copyOfVolume(snapshot, machine) : own.machine().disk(),
+        own.services(),
         saved.at());
   }
 

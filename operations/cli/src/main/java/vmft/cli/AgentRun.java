@@ -6,20 +6,31 @@ import vmft.cli.terminal.InterruptGuard;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.host.agent.Agent;
+import vmft.protocol.ProtocolSettings;
 import vmft.run.Ports;
 import vmft.run.ProtectedRun;
 import vmft.run.ReplicaEnd;
 import vmft.run.ReplicaSetup;
+import vmft.run.ReplicaSetup.Audience;
 
 /** Runs an {@link Agent}. A signal lets its replica hand the machine over, or save it. */
-abstract class AgentCommand extends PairCommand {
+final class AgentRun {
   private static final int SIGNALLED = 128;
   private static final Map<String, Integer> SIGNALS = Map.of("INT", 2, "TERM", 15);
 
+  private AgentRun() {}
+
   /** Returns the exit code. */
-  final int runAgent(Registry registry, Agent.Assignment assignment) throws InterruptedException {
-    ReplicaSetup setup = setup(() -> Ports.forService(ThisHost.address(registry.hosts())));
-    Agent agent = new Agent(registry, new ProtectedRun(setup, settings()), assignment);
+  static int run(
+      Registry registry,
+      ReplicaOptions replica,
+      Audience reader,
+      ProtocolSettings settings,
+      Agent.Assignment assignment)
+      throws InterruptedException {
+    ReplicaSetup setup =
+        replica.setup(reader, () -> Ports.forService(ThisHost.address(registry.hosts())));
+    Agent agent = new Agent(registry, new ProtectedRun(setup, settings), assignment);
     AtomicInteger signalled = new AtomicInteger();
     SIGNALS.forEach(
         (name, number) ->

@@ -4,7 +4,10 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.Supplier;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.Spec;
 import vmft.channel.HostAndPort;
 import vmft.cli.qemu.QemuTranslation;
 import vmft.machine.Machine;
@@ -15,8 +18,14 @@ import vmft.run.ReplicaEnd;
 import vmft.run.ReplicaSetup;
 import vmft.run.ReplicaSetup.Audience;
 
-/** Runs a replica of a machine on this host, with its disk, network, console and trace. */
-abstract class ReplicaCommand extends Subcommand {
+/** A replica in this process: its machine, network, console and trace. */
+final class ReplicaOptions {
+  static final String SWITCH =
+      "Connect the guest's network card to the vmft switch at this address.";
+
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec spec;
+
   @Mixin private MachineOptions options;
   @Mixin private ConsoleOptions consoleOptions;
   @Mixin private EventOptions events;
@@ -29,10 +38,7 @@ abstract class ReplicaCommand extends Subcommand {
               + " larger than the guest's memory.")
   private Path trace;
 
-  @Option(
-      names = "--switch",
-      paramLabel = "HOST:PORT",
-      description = "Connect the guest's network card to the vmft switch at this address.")
+  @Option(names = "--switch", paramLabel = "HOST:PORT", description = SWITCH)
   private HostAndPort switchAddress;
 
   @Option(
@@ -43,27 +49,23 @@ abstract class ReplicaCommand extends Subcommand {
               + " switch. Needs root, or an interface created for this user.")
   private String bridge;
 
-  final ReplicaSetup setup() {
-    return setup(() -> null);
+  ReplicaSetup setup(Audience reader) {
+    return setup(reader, () -> null);
   }
 
   /**
+   * @param reader who reads the events without {@code --json}
    * @param console where remote consoles attach unless an option says so; supplies null for nowhere
    */
-  final ReplicaSetup setup(Supplier<HostAndPort> console) {
+  ReplicaSetup setup(Audience reader, Supplier<HostAndPort> console) {
     OutputFiles.requireOwn(typed());
     return new ReplicaSetup(
         options.tls(),
         events.sink(),
-        events.json() ? Audience.PROGRAM : humanAudience(),
+        events.json() ? Audience.PROGRAM : reader,
         trace,
         sink -> consoleOptions.open(options.tls(), events.json(), sink, console),
         connectionOptions());
-  }
-
-  /** Who reads the events without {@code --json}. */
-  Audience humanAudience() {
-    return Audience.OPERATOR;
   }
 
   /** A new backup needs them too. */
@@ -72,7 +74,7 @@ abstract class ReplicaCommand extends Subcommand {
     return (certificates == null
             ? ""
             : " --certs " + QemuTranslation.quoted(certificates.toString()))
-        + (isGiven("--insecure") ? " --insecure" : "");
+        + (typed().hasMatchedOption("--insecure") ? " --insecure" : "");
   }
 
   static int exitCode(ReplicaEnd end) {
@@ -80,38 +82,42 @@ abstract class ReplicaCommand extends Subcommand {
   }
 
   /** The machine that the options describe, not switched on yet. */
-  final PreparedMachine described(String name) {
+  PreparedMachine described(String name) {
     Machine machine = options.machine();
     return new PreparedMachine(
         machine, options.identity(name, machine), options.hint(), options.disk(), services(), null);
   }
 
   /** What the options name on other hosts. */
-  final Services services() {
+  Services services() {
     String disk = typed().matchedOptionValue("--disk", "");
     return new Services(
         NbdUri.looksLikeOne(disk) ? disk : null, Objects.toString(switchAddress, null), bridge);
   }
 
-  /** The options for the machine. */
-  final MachineOptions options() {
+  /** The network that the options name, for a machine that may have another one. */
+  Services givenNetwork() {
+    return switchAddress != null || bridge != null ? services() : Services.NONE;
+  }
+
+  MachineOptions machine() {
     return options;
   }
 
-  final EventOptions events() {
+  EventOptions events() {
     return events;
   }
 
   /** Where to record; null for nowhere. */
-  final Path tracePath() {
+  Path tracePath() {
     return trace;
   }
 
-  final void watchStdin() {
+  void watchStdin() {
     events.watchStdin(consoleOptions, trace != null);
   }
 
-  final String value(String option) {
-    return typed().matchedOptionValue(option, null);
+  private ParseResult typed() {
+    return spec.commandLine().getParseResult();
   }
 }

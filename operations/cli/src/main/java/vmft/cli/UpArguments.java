@@ -1,0 +1,136 @@
+package vmft.cli;
+
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import picocli.CommandLine.Model.OptionSpec;
+import vmft.control.Registry;
+import vmft.core.MachineId;
+import vmft.core.Program;
+import vmft.core.VmftException;
+import vmft.host.commands.ServiceOperator;
+import vmft.host.files.Blueprints;
+import vmft.local.LocalMachine;
+import vmft.run.MachineOffer.Services;
+import vmft.service.ArchitectureChoice;
+
+/**
+ * The description of a machine, as {@code up}, {@code protect} and {@code config} get it from their
+ * options.
+ *
+ * @param network the switch or bridge that the options name
+ * @param notes gets the lines that say what the command waits for
+ */
+record UpArguments(
+    Subcommand command,
+    MachineOptions machine,
+    UpOptions upOptions,
+    ServiceOptions service,
+    ProtocolOptions protocol,
+    Services network,
+    Consumer<String> notes) {
+  /** What a detached machine takes besides its settings. */
+  private static final Set<String> DETACHED =
+      Set.of("--switch", "--bridge", "--certs", "--insecure");
+
+  /** What a machine on one computer takes besides that, and besides the options of its hosts. */
+  private static final Set<String> LOCAL = Set.of("--trace", "--interactive", "--dir");
+
+  /** The name of the machine. */
+  String name() {
+    return upOptions.name(machine);
+  }
+
+  private void checkChangeOfArchitecture() {
+    if (command.isGiven(ArchitectureChoice.CHANGE_OPTION)) {
+      if (machine.wanted().isEmpty()) {
+        throw VmftException.badInput(
+            "--change-arch needs --arch, as in --arch amd64 --change-arch");
+      }
+      command.note(
+          Program.named(
+              "WARNING: a database's files may depend on the architecture, because the sign of char differs. Keep a dump of it, and rebuild its indexes afterwards. ./vmft rollback does not undo this"));
+    }
+  }
+
+  void checkForList() {
+    checkChangeOfArchitecture();
+    if (upOptions.detaches()) {
+      command.refuse(
+          option -> !isForHosts(option),
+          Program.named(
+              " is for the replica of this command, so it cannot be combined with --detach; see ./vmft host --help"));
+    }
+    var unused = protocol.settings(); // refuses wrong values before anything changes
+  }
+
+  void checkForThisComputer() {
+    checkChangeOfArchitecture();
+    command.refuse(
+        option ->
+            option.longestName().equals("--bridge")
+                || (option.longestName().equals("--address") && !command.isGiven("--switch"))
+                || (!isForHosts(option)
+                    && !LOCAL.contains(option.longestName())
+                    && !MachineOptions.belongsTo(ProtocolOptions.class, option)),
+        Program.named(" needs a list of hosts, which './vmft host init' begins"));
+    if (upOptions.detaches()) {
+      command.refuse(
+          option -> LOCAL.contains(option.longestName()), " cannot be combined with --detach");
+    }
+    var unused = protocol.settings(); // refuses wrong values before anything starts
+    OutputFiles.requireOwn(command.typed());
+  }
+
+  UpOptions.Order order(boolean local) {
+    return upOptions.order(machine, network, local, command::isGiven);
+  }
+
+  /**
+   * Makes the machine's description at the arbiter fit the options; see {@link ServiceOperator#up}.
+   */
+  boolean describe(Registry registry, String name, UpOptions.Order order)
+      throws InterruptedException {
+    ServiceOperator operator = new ServiceOperator(registry, name, notes);
+    return operator.up(operator.makeWayFor(order.request(), order.sources()), order.sources());
+  }
+
+  /** Whether hosts honour an option, so that it needs no replica in this process. */
+  private static boolean isForHosts(OptionSpec option) {
+    return MachineOptions.isSetting(option)
+        || MachineOptions.isFile(option)
+        || ServiceOptions.isOne(option)
+        || MachineOptions.belongsTo(UpOptions.class, option)
+        || DETACHED.contains(option.longestName());
+  }
+
+  /**
+   * Without other hosts, this computer has three of its own.
+   *
+   * @param anotherOne whether a guest that keeps nothing gets a new machine if one has its name
+   */
+  int onThisComputer(boolean anotherOne, Optional<Path> logs) throws InterruptedException {
+    checkForThisComputer();
+    service.buildFor(machine, () -> ArchitectureFacts.of(LocalMachine.named(name())));
+    LocalMachine local = LocalMachine.named(name());
+    if (!machine.hasGuest() && !local.keepsHosts() && local.owner().isEmpty()) {
+      if (local.exists()) {
+        throw VmftException.badInput(
+            "%s has only its volume; repeat the whole command that has started it", local.name());
+      }
+      var unusedFiles = machine.files(); // says which guests there are
+    }
+    if (machine.services().isPresent() && !command.isGiven(ArchitectureChoice.CHANGE_OPTION)) {
+      local.requireArchitecture(machine.architecture());
+    }
+    if (network.hasNetwork()) { // other machines may be in that network
+      machine.useMac(Blueprints.macOf(MachineId.create(local.name())));
+    }
+    LocalUp start = new LocalUp(this, logs);
+    boolean keepsNothing = machine.services().isEmpty() && !upOptions.keepsData();
+    return anotherOne && keepsNothing && !upOptions.detaches() && !command.isGiven("--name")
+        ? start.runAnother(local.name())
+        : start.run(local);
+  }
+}
