@@ -2,6 +2,7 @@ package vmft.cli;
 
 import java.nio.file.Path;
 import java.util.Optional;
+import vmft.find.ListedMachines;
 import vmft.host.records.Fleet;
 import vmft.local.LocalMachine;
 import vmft.machine.Architecture;
@@ -41,7 +42,7 @@ record ArchitectureFacts(Optional<Processor> existing, Optional<String> obstacle
 
   /** For a guest that a later command starts. It replaces one of that name like a machine. */
   static ArchitectureFacts ofGuest(Path place, TlsSettings tls, String name) {
-    ArchitectureFacts machine = of(ListedMachines.ask(tls, name), name);
+    ArchitectureFacts machine = of(ListedHosts.machines(tls, note -> {}).list(), name);
     return new ArchitectureFacts(
         machine.existing.or(
             () ->

@@ -5,11 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -20,22 +17,21 @@ import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
-import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Program;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
+import vmft.find.FoundMachine;
+import vmft.find.ListedMachines;
+import vmft.find.Machines;
 import vmft.host.adapters.RemoteCluster;
-import vmft.host.commands.Checkup;
 import vmft.host.decisions.Identity;
 import vmft.host.loops.ReliefController;
 import vmft.host.records.Blueprint;
 import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
 import vmft.run.Orders;
-import vmft.tls.Hosts;
-import vmft.tls.TlsSettings;
 
 /**
  * Makes the live replica of a running machine do something. A machine of the list of hosts may run
@@ -50,22 +46,18 @@ abstract class ChangeCommand extends Subcommand {
   @Parameters(
       index = "0",
       paramLabel = "NAME",
-      description = "Name of the machine, or its beginning.")
+      description = "Name of the machine. Except for suspend, its beginning is enough.")
   private String name;
 
   @Mixin private TlsOptions tls;
 
   private final Kind kind;
 
+  /** The name in messages. Machines without hosts may differ only in their hashes. */
+  String shownName;
+
   ChangeCommand(Kind kind) {
     this.kind = kind;
-  }
-
-  /** Machines that one computer starts may differ only in their hashes. */
-  final String nameOf(ReplicaReport replica) {
-    boolean listed =
-        ThisHost.list(tls.settings()).filter(it -> ListedMachines.isOf(it, replica)).isPresent();
-    return listed ? MachineId.displayName(replica.machine()) : replica.machine();
   }
 
   /** Says what has changed, in one line. */
@@ -83,35 +75,42 @@ abstract class ChangeCommand extends Subcommand {
 
   @Override
   public Integer call() throws InterruptedException {
-    TlsSettings own = tls.settings();
+    Machines machines = tls.machines(this::note);
     Path file = file();
     if (past().isPresent()) {
-      return saveFromStore(own, name, past().get(), file);
+      return saveFromStore(machines, name, past().get(), file);
     }
-    tls.select(name);
-    Optional<Hosts> hosts = ThisHost.list(tls.settings());
+    FoundMachine found = kind == Kind.SUSPEND ? machines.findExact(name) : machines.find(name);
+    if (kind == Kind.FAILOVER && found instanceof FoundMachine.Listed) {
+      found.list().failure().ifPresent(it -> note("No spare can join first: " + it));
+      found = found.checkup().isPresent() ? addBackup(found, machines) : found;
+    }
+    shownName = found.hasHosts() ? found.name() : found.id();
+    var here = found.here().get().stream().filter(it -> it.status().state().isLive()).findFirst();
+    // A snapshot of a machine with hosts needs a copy of the guest that outlives the machine.
+    boolean isDirect = here.filter(it -> kind != Kind.SNAPSHOT || it.reach() == null).isPresent();
     ReplicaReport live;
     ReplicaReport after;
     try {
-      if (kind == Kind.FAILOVER && hosts.filter(it -> it.localFolder().isEmpty()).isPresent()) {
-        addBackup(hosts.get());
-      }
-      if (hosts.isPresent() && isElsewhere(hosts.get())) {
-        Checkup checkup = ListedMachines.ask(tls.settings(), name).one(name);
-        MachineRecord machine = checkup.machine();
+      if (found.hasHosts() && !isDirect) {
+        MachineRecord machine = found.requireCheckup().machine();
         if (kind == Kind.SNAPSHOT && machine.blueprint().flatMap(Blueprint::volume).isPresent()) {
           if (machine.has(Blueprint::isDurable)) {
-            return saveFromStore(own, machine.name(), Instant.now(), file);
+            return saveFromStore(machines, found.id(), Instant.now(), file);
           }
           throw VmftException.badInput(
               Program.named(
                   "%s has a volume, which a snapshot would lack. To save that: ./vmft disk copy %1$s FILE"),
               machine.name());
         }
-        live = ListedMachines.live(checkup);
-        after = order(live, hosts.get().machine(machine.name()), file);
+        live = found.live();
+        after = order(live, found.list(), file);
+      } else if (here.isEmpty()) {
+        throw VmftException.badInput(
+            "%s runs on another host; run this command there. Its replica listens at %s",
+            shownName, found.live().partner());
       } else {
-        live = liveReplica(StatusCommand.findOne(name, spec));
+        live = here.get();
         ReplicaRequest request = new ReplicaRequest(kind, Objects.toString(file, null));
         after = ControlSocket.ask(live.process(), request, file == null ? PATIENCE : TIME_TO_SAVE);
       }
@@ -125,85 +124,61 @@ abstract class ChangeCommand extends Subcommand {
             Failure.FAILED,
             Program.named(
                     "the primary of %s was just leaving, so this command has had no effect (%s); see ./vmft status")
-                .formatted(nameOf(after), after.obstacle()));
+                .formatted(shownName, after.obstacle()));
       }
       boolean lostItsBackup = live.status().isProtected() && !after.status().isProtected();
       throw new VmftException(
           Failure.FAILED,
           "%s %s: %s"
               .formatted(
-                  nameOf(after),
+                  shownName,
                   lostItsBackup ? "is NOT PROTECTED any more" : "is unchanged",
                   after.obstacle()));
     }
     println(outcome(after));
     if (file() == null && after.status().state() == ReplicaState.UNPROTECTED) {
-      StatusCommand.howToProtect(after).forEach(this::println);
+      after.howToProtect().forEach(this::println);
     }
     return ExitStatus.OK.code();
   }
 
-  /** Lets a spare join first. A clone may write no record, and a host without a majority cannot. */
-  private void addBackup(Hosts hosts) throws InterruptedException {
-    Consumer<String> notes = EventSink.human(System.err)::note;
-    try (Registry registry = new Registry(hosts, tls.settings())) {
-      List<String> all = registry.read(StatusCommand.PATIENCE).names();
-      List<String> meant =
-          all.contains(name)
-              ? List.of(name)
-              : all.stream().filter(it -> hosts.machine(it).name().startsWith(name)).toList();
-      if (meant.size() == 1 && !name.isBlank() && registry.identity() != Identity.CLONE) {
+  /** Lets a spare join first, except on a clone. Returns the machine as it is afterwards. */
+  private FoundMachine addBackup(FoundMachine found, Machines machines)
+      throws InterruptedException {
+    EventSink log = EventSink.human(System.err);
+    try (Registry registry = new Registry(found.list().hosts().orElseThrow(), machines.tls())) {
+      if (registry.identity() != Identity.CLONE) {
         RemoteCluster.run(
-            registry, notes, it -> new ReliefController(it, meant.get(0)).beforeFailover());
+            registry, log::note, it -> new ReliefController(it, found.name()).beforeFailover());
       }
     } catch (IOException e) {
-      notes.accept("No spare can join first: " + e.getMessage());
+      log.note("No spare can join first: " + e.getMessage());
     }
+    return machines.findExact(found.id());
   }
 
-  private int saveFromStore(TlsSettings own, String machine, Instant time, Path file)
+  private int saveFromStore(Machines machines, String machine, Instant time, Path file)
       throws InterruptedException {
-    String saved =
-        ListedMachines.recorder(own, machine).save(time, file, EventSink.human(System.err)::note);
-    println(saved);
+    println(MachinePast.of(machines, machine).save(time, file, EventSink.human(System.err)::note));
     return ExitStatus.OK.code();
   }
 
-  /** A snapshot of a machine of the list needs a copy of the guest that outlives the machine. */
-  private boolean isElsewhere(Hosts hosts) {
-    return StatusCommand.findAll(spec).stream()
-        .filter(it -> it.status().state().isLive() && it.machine().startsWith(name))
-        .noneMatch(
-            it -> kind != Kind.SNAPSHOT || it.reach() == null || !ListedMachines.isOf(hosts, it));
-  }
-
-  private ReplicaReport order(ReplicaReport live, MachineId machine, Path file) throws IOException {
+  private ReplicaReport order(ReplicaReport live, ListedMachines list, Path file)
+      throws IOException {
+    MachineId machine = list.hosts().orElseThrow().machine(shownName);
     HostAndPort address = HostAndPort.parse(live.address());
     if (live.reach() == null || kind == Kind.SUSPEND) {
       throw VmftException.badInput(
           "%s runs at %s; type this command there%s",
-          MachineId.displayName(machine.name()),
+          shownName,
           address.host(),
           kind == Kind.SUSPEND ? Program.named(", or ./vmft stop here") : "");
     }
     if (file == null) {
-      return Orders.give(
-          address, tls.settings(), machine, new ReplicaRequest(kind, null), PATIENCE);
+      return Orders.give(address, list.tls(), machine, new ReplicaRequest(kind, null), PATIENCE);
     }
-    Orders.snapshot(address, tls.settings(), machine, file, TIME_TO_SAVE);
+    Orders.snapshot(address, list.tls(), machine, file, TIME_TO_SAVE);
     return live;
-  }
-
-  private static ReplicaReport liveReplica(List<ReplicaReport> replicas) {
-    return replicas.stream()
-        .filter(it -> it.status().state().isLive())
-        .findFirst()
-        .orElseThrow(
-            () ->
-                VmftException.badInput(
-                    "%s runs on another host; run this command there. Its replica listens at %s",
-                    replicas.get(0).machine(),
-                    replicas.stream().map(it -> it.partner()).collect(Collectors.joining())));
   }
 
   @Command(
@@ -224,20 +199,19 @@ abstract class ChangeCommand extends Subcommand {
           && replica.status().roster().backups().size() > 1) {
         return Program.named(
                 "%s now runs on its former backup and should keep the other one. ./vmft status says whether it is PROTECTED.")
-            .formatted(nameOf(replica));
+            .formatted(shownName);
       }
       if (replica.status().isProtected()) {
         throw new VmftException(
             Failure.FAILED,
             "%s has not moved, because a backup has failed; the other one protects it. Repeat this command"
-                .formatted(nameOf(replica)));
+                .formatted(shownName));
       }
       return replica.status().state() == ReplicaState.HALTED
           ? Program.named(
                   "%s now runs on its former backup at %s, NOT PROTECTED. ./vmft status says when it is again.")
-              .formatted(nameOf(replica), replica.partner())
-          : "%s still runs here: its backup has failed. It is NOT PROTECTED."
-              .formatted(nameOf(replica));
+              .formatted(shownName, replica.partner())
+          : "%s still runs here: its backup has failed. It is NOT PROTECTED.".formatted(shownName);
     }
   }
 
@@ -253,8 +227,8 @@ abstract class ChangeCommand extends Subcommand {
     String outcome(ReplicaReport replica) {
       return replica.status().state() == ReplicaState.HALTED
           ? "%s has moved to its backup at %s and is NOT PROTECTED."
-              .formatted(nameOf(replica), replica.partner())
-          : "%s is NOT PROTECTED any more.".formatted(nameOf(replica));
+              .formatted(shownName, replica.partner())
+          : "%s is NOT PROTECTED any more.".formatted(shownName);
     }
   }
 
@@ -268,7 +242,7 @@ abstract class ChangeCommand extends Subcommand {
 
     @Override
     String outcome(ReplicaReport replica) {
-      return "%s may have a backup again.".formatted(nameOf(replica));
+      return "%s may have a backup again.".formatted(shownName);
     }
   }
 
@@ -316,7 +290,7 @@ abstract class ChangeCommand extends Subcommand {
     @Override
     String outcome(ReplicaReport replica) {
       return Program.named("Saved %s. To start a copy: ./vmft run --from %s")
-          .formatted(nameOf(replica), file());
+          .formatted(shownName, file());
     }
   }
 
@@ -329,7 +303,7 @@ abstract class ChangeCommand extends Subcommand {
     @Override
     String outcome(ReplicaReport replica) {
       return Program.named("Suspended %s. To continue it: ./vmft run --from %s")
-          .formatted(nameOf(replica), file());
+          .formatted(shownName, file());
     }
   }
 }

@@ -13,6 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Parameters;
 import vmft.control.ThisHost;
+import vmft.find.ListedMachines;
 import vmft.host.records.Setting;
 import vmft.net.PortRange;
 import vmft.net.Publication;
@@ -120,7 +121,7 @@ final class ConfigCommand extends Subcommand {
   }
 
   private ArchitectureFacts facts(String name) {
-    ListedMachines list = ListedMachines.ask(own.machine().tls(), name);
+    ListedMachines list = ListedHosts.machines(own.machine().tls(), this::note).list();
     list.failure()
         .ifPresent(
             it ->

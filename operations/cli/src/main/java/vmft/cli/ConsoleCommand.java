@@ -43,10 +43,7 @@ final class ConsoleCommand extends Subcommand {
 
   @Override
   public Integer call() throws InterruptedException {
-    if (target.size() == 1) {
-      tls.select(target.get(0));
-    }
-    try (ConsoleTarget replicas = ConsoleTarget.find(target, tls.settings(), spec);
+    try (ConsoleTarget replicas = ConsoleTarget.find(target, tls.machines(this::note));
         Terminal terminal = Terminal.raw()) {
       ConsoleScreen session = new ConsoleScreen(terminal.isTerminal());
       try (ConsoleClient client = replicas.attach(session)) {

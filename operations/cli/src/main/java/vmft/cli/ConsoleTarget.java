@@ -10,7 +10,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import picocli.CommandLine.Model.CommandSpec;
 import vmft.channel.HostAndPort;
 import vmft.console.netty.ConsoleClient;
 import vmft.control.Registry;
@@ -19,6 +18,8 @@ import vmft.control.ThisHost;
 import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.find.FoundMachine;
+import vmft.find.Machines;
 import vmft.host.commands.Checkup;
 import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
@@ -46,35 +47,31 @@ final class ConsoleTarget implements AutoCloseable {
   /**
    * @param words the name of a machine, or addresses
    */
-  static ConsoleTarget find(List<String> words, TlsSettings tls, CommandSpec command) {
-    if (words.size() == 1 && !words.get(0).contains(":") && ThisHost.list(tls).isPresent()) {
-      Checkup machine = ListedMachines.ask(tls, words.get(0)).one(words.get(0));
-      if (ListedMachines.live(machine).console() == null) {
-        throw VmftException.badInput(
-            "an older release runs %s; name its --console-listen address", words.get(0));
-      }
-      return new ConsoleTarget(tls, consoles(machine), Optional.of(machine));
-    }
+  static ConsoleTarget find(List<String> words, Machines machines) {
     if (words.size() == 1 && !words.get(0).contains(":")) {
-      return new ConsoleTarget(tls, onThisComputer(words.get(0), command), Optional.empty());
+      return of(machines.find(words.get(0)));
     }
     try {
       return new ConsoleTarget(
-          tls, words.stream().map(HostAndPort::parse).toList(), Optional.empty());
+          machines.tls(), words.stream().map(HostAndPort::parse).toList(), Optional.empty());
     } catch (IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
   }
 
-  /** A new backup takes the address of the replica that it replaces. */
-  private static List<HostAndPort> onThisComputer(String name, CommandSpec command) {
-    List<HostAndPort> consoles = consoles(StatusCommand.findOne(name, command).stream());
-    if (consoles.isEmpty()) {
+  /** Without hosts, a new backup takes the address of the replica that it replaces. */
+  private static ConsoleTarget of(FoundMachine machine) {
+    var replicas =
+        machine.hasHosts() ? machine.requireCheckup().replicas() : machine.here().get().stream();
+    List<HostAndPort> consoles = consoles(replicas);
+    if (machine.live().console() == null && (machine.hasHosts() || consoles.isEmpty())) {
       throw VmftException.badInput(
-          "the console of %s is the terminal of its command; start that with --console-listen 127.0.0.1:0",
-          name);
+          machine.hasHosts()
+              ? "an older release runs %s; name its --console-listen address"
+              : "the console of %s is the terminal of its command; start that with --console-listen 127.0.0.1:0",
+          machine.name());
     }
-    return consoles;
+    return new ConsoleTarget(machine.list().tls(), consoles, machine.checkup());
   }
 
   static List<HostAndPort> consoles(Checkup machine) {

@@ -83,7 +83,7 @@ final class CopyCommand extends Subcommand {
     String path = remote.group(2);
     CopiedFiles source = outward ? null : source();
     Path target = outward ? target(path) : null;
-    return new ServiceAccess(remote.group(1), service, outside, tls, spec)
+    return new ServiceAccess(remote.group(1), service, outside, tls.machines(this::note))
         .with(
             (route, chosen) -> {
               try {

@@ -8,6 +8,10 @@ import vmft.channel.HostAndPort;
 import vmft.control.ThisHost;
 import vmft.core.Program;
 import vmft.core.VmftException;
+import vmft.event.EventSink;
+import vmft.find.FoundMachine;
+import vmft.find.ListedMachines;
+import vmft.find.Machines;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.Neighbours;
 import vmft.host.loops.ClusterClient;
@@ -74,10 +78,11 @@ final class DiskClientOptions {
     return Records.MACHINE_NAME.matcher(word).matches()
         && !word.contains(".")
         && (LocalMachine.named(word).exists()
-            || ListedMachines.ask(tls.settings(), word)
-                .fleet()
-                .filter(it -> it.names().contains(word))
-                .isPresent());
+            || machines().list().fleet().filter(it -> it.names().contains(word)).isPresent());
+  }
+
+  private Machines machines() {
+    return tls.machines(EventSink.human(System.err)::note);
   }
 
   /** The disk of a machine, if the word is no file but the name of one. */
@@ -93,10 +98,8 @@ final class DiskClientOptions {
       }
       return source(word, contexts);
     }
-    LocalMachine local = LocalMachine.named(word);
-    if (local.exists()
-        && !local.hasRunningHosts()
-        && !ListedMachines.isListed(tls.settings(), word)) {
+    LocalMachine local = machines().folder(word).orElse(null);
+    if (local != null && !local.hasRunningHosts()) {
       if (local.owner().isPresent()) {
         throw local.isRunning();
       }
@@ -108,29 +111,28 @@ final class DiskClientOptions {
       }
       return local.volume()::openChecked;
     }
-    tls.select(word);
-    if (ThisHost.list(tls.settings()).isEmpty()) {
+    if (local == null && ThisHost.list(tls.settings()).isEmpty()) {
       return source(word, contexts);
     }
-    ListedMachines listed = ListedMachines.ask(tls.settings(), word);
-    if (listed.checkups().stream().noneMatch(it -> it.machine().name().equals(word))) {
-      listed.refuseUnknown(word);
-    }
-    MachineRecord machine = listed.one(word).machine();
+    FoundMachine found = machines().findExact(word);
+    ListedMachines listed = found.list();
+    MachineRecord machine = found.requireCheckup().machine();
     if (!machine.hasReplica() && machine.blueprint().flatMap(Blueprint::volume).isPresent()) {
       Hosts hosts = listed.hosts().orElseThrow();
-      return new Neighbours(hosts, tls.settings(), listed.fleet()::orElseThrow)
+      return new Neighbours(hosts, listed.tls(), listed.fleet()::orElseThrow)
               .volume(machine.name(), restingVolume(machine, hosts))
           ::openToRead;
     }
-    HostAndPort live = HostAndPort.parse(ListedMachines.live(listed.one(word)).address());
+    HostAndPort live = HostAndPort.parse(found.live().address());
     MachineOffer offer =
-        Disks.open(() -> MachineOffer.ask(live, tls.settings(), ClusterClient.PATIENCE));
+        Disks.open(() -> MachineOffer.ask(live, listed.tls(), ClusterClient.PATIENCE));
     if (offer.services().disk() == null) {
       throw VmftException.badInput(
           Program.named("%s has no volume; to save its memory: ./vmft snapshot %1$s FILE"), word);
     }
-    return source(offer.diskFor(live, "its address").toString(), contexts);
+    ClientSettings settings = settings().withTls(oldTls.ofClient().orElse(listed.tls()));
+    NbdUri disk = offer.diskFor(live, "its address");
+    return () -> RemoteStore.openFrozen(disk, settings.withContexts(contexts));
   }
 
   /** A machine that does not run has no server, so its volume is only a file on its host. */

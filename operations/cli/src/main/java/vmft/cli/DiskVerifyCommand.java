@@ -14,6 +14,7 @@ import picocli.CommandLine.Parameters;
 import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
+import vmft.find.Machines;
 import vmft.host.files.Neighbours;
 import vmft.host.loops.MachineCommand;
 import vmft.host.records.Blueprint;
@@ -55,15 +56,18 @@ final class DiskVerifyCommand extends Subcommand {
   private Neighbours neighbours;
   private MachineRecord machine;
 
+  /** Whether the machine is on one computer, and its hosts do not run. */
+  private boolean hostsAreDown;
+
   @Override
   public Integer call() throws InterruptedException {
-    Fleet fleet = connect(ListedHosts.requireName(name));
+    Fleet fleet = connect(tls.machines(this::note));
     machine = fleet.machine(name);
     if (machine.described().isEmpty()) {
       throw MachineCommand.noSuchMachine(name, fleet.names());
     }
     List<String> hosts =
-        hosts().stream().filter(it -> fleet.host(it).isPresent() || isLocal()).toList();
+        hosts().stream().filter(it -> fleet.host(it).isPresent() || hostsAreDown).toList();
     if (hosts.isEmpty()) {
       println("%s has no memory and no volume on the hosts.".formatted(name));
     }
@@ -81,29 +85,21 @@ final class DiskVerifyCommand extends Subcommand {
     return result.code();
   }
 
-  private Fleet connect(String word) throws InterruptedException {
-    LocalMachine local = LocalMachine.named(word);
-    boolean isOwn = local.state().isPresent() && !ListedMachines.isListed(tls.settings(), word);
+  private Fleet connect(Machines machines) throws InterruptedException {
+    LocalMachine local = machines.folder(ListedHosts.requireName(name)).orElse(null);
+    boolean isOwn = local != null && local.state().isPresent();
     TlsSettings settings = isOwn ? LocalHostOptions.tlsOf(local) : tls.settings();
-    if (!isOwn && ThisHost.list(settings).isEmpty()) {
-      throw MachineCommand.noSuchMachine(
-          word, LocalMachine.all().stream().map(LocalMachine::name).toList());
+    if (ThisHost.list(settings).isEmpty()) {
+      throw machines.findExact(name).refusal();
     }
-    Fleet fleet;
-    try {
-      fleet =
-          isOwn && !local.hasRunningHosts()
-              ? new Fleet(List.of(), Map.of(word, LocalHostOptions.inspect(local)))
-              : ListedHosts.with(settings, Registry::read);
-    } catch (IOException e) {
-      throw local.failure(e);
-    }
+    name = isOwn ? local.name() : machines.listedName(name);
+    hostsAreDown = isOwn && !local.hasRunningHosts();
+    Fleet fleet =
+        hostsAreDown
+            ? new Fleet(List.of(), Map.of(name, LocalHostOptions.recordOf(local)))
+            : ListedHosts.with(settings, Registry::read);
     neighbours = new Neighbours(ThisHost.hosts(settings), settings, () -> fleet);
     return fleet;
-  }
-
-  private boolean isLocal() {
-    return neighbours.hosts().localFolder().isPresent();
   }
 
   private List<String> hosts() {
@@ -159,10 +155,7 @@ final class DiskVerifyCommand extends Subcommand {
     Optional<HostAndPort> replica = machine.addressOn(host);
     VolumeQuestion.Asker asker =
         replica
-            .filter(
-                it ->
-                    machine.hasReplica()
-                        && (!isLocal() || LocalMachine.named(name).hasRunningHosts()))
+            .filter(it -> machine.hasReplica() && !hostsAreDown)
             .map(
                 it ->
                     Orders.aboutVolume(

@@ -82,7 +82,7 @@ final class ExecCommand extends Subcommand {
     if (outside && (service != null || user != null)) {
       throw VmftException.badInput("--machine cannot be combined with --service or --user");
     }
-    return new ServiceAccess(name, service, outside, tls, spec)
+    return new ServiceAccess(name, service, outside, tls.machines(this::note))
         .with(
             (route, chosen) -> {
               List<String> words =

@@ -2,7 +2,6 @@ package vmft.cli;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -15,9 +14,9 @@ import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Program;
-import vmft.core.Spelling;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
+import vmft.find.Machines;
 import vmft.host.HostService;
 import vmft.host.commands.Operator;
 import vmft.host.commands.Outcome;
@@ -48,26 +47,20 @@ abstract class LifecycleCommand extends Subcommand {
 
   @Override
   public Integer call() throws InterruptedException {
-    String machine = ListedHosts.requireName(MachineId.displayName(name));
-    LocalMachine local = LocalMachine.named(machine);
+    ListedHosts.requireName(MachineId.displayName(name));
+    Machines machines = tls.machines(this::note);
+    Optional<LocalMachine> local = machines.folder(name);
     String line;
-    if (local.exists() && !ListedMachines.isListed(tls.settings(), machine)) {
+    if (local.isPresent()) {
       try {
-        line = onThisComputer(local);
+        line = onThisComputer(local.get());
       } catch (IOException e) {
-        throw local.failure(e);
+        throw local.get().failure(e);
       }
     } else if (ThisHost.list(tls.settings()).isEmpty()) {
-      List<String> names =
-          LocalMachine.all().stream().filter(LocalMachine::exists).map(LocalMachine::name).toList();
-      throw VmftException.badInput(
-          "this computer has no machine named '%s', and there is no list of hosts%s.%s Machines: %s",
-          machine,
-          tls.settings().inFolders(),
-          Spelling.didYouMean(machine, names),
-          names.isEmpty() ? "none" : String.join(", ", names));
-    } else {
-      line = ListedHosts.with(tls.settings(), registry -> changeAt(registry, machine));
+      throw machines.findExact(name).refusal();
+    } else { // also for a name that the arbiter lacks, which 'recover' needs
+      line = ListedHosts.with(tls.settings(), it -> changeAt(it, machines.listedName(name)));
     }
     println(line);
     return ExitStatus.OK.code();
@@ -194,7 +187,8 @@ abstract class LifecycleCommand extends Subcommand {
         }
         try {
           if (!obeys) {
-            GuestCommand.stopServices(new LocalRoute(machine.name(), spec));
+            GuestCommand.stopServices(
+                new LocalRoute(machine.name(), super.tls.machines(this::note)));
             obeys = true;
           }
         } catch (IOException e) {

@@ -4,10 +4,12 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.find.Machines;
 import vmft.host.records.Records;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
@@ -49,6 +51,10 @@ final class ListedHosts {
       KEPT.remove(KEPT.keySet().iterator().next()).close();
     }
     return kept.lend();
+  }
+
+  static Machines machines(TlsSettings tls, Consumer<String> notes) {
+    return new Machines(tls, LocalHostOptions::tlsOf, ListedHosts::open, notes);
   }
 
   /** What such a command does. */

@@ -79,6 +79,15 @@ final class LocalHostOptions {
             typed, tls.settings(), protocol.settings().silence().limit(), logs, launcher));
   }
 
+  /** Asks the hosts of a machine, whether they run or not. */
+  static MachineRecord recordOf(LocalMachine machine) throws InterruptedException {
+    try {
+      return machine.hasRunningHosts() ? read(machine) : inspect(machine);
+    } catch (IOException e) {
+      throw machine.failure(e);
+    }
+  }
+
   /** Asks the running hosts of a machine. */
   static MachineRecord read(LocalMachine machine) throws InterruptedException {
     return ListedHosts.with(tlsOf(machine), registry -> registry.readMachine(machine.name()));

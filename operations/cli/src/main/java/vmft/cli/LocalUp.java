@@ -246,7 +246,8 @@ record LocalUp(UpArguments up, Optional<Path> logs) {
   private static Optional<String> publisherOf(Publication port) {
     return LocalMachine.all().stream()
         .filter(LocalMachine::hasRunningHosts)
-        .flatMap(it -> ListedMachines.ask(LocalHostOptions.tlsOf(it), "").fleet().stream())
+        .map(it -> ListedHosts.machines(LocalHostOptions.tlsOf(it), note -> {}).list())
+        .flatMap(it -> it.fleet().stream())
         .flatMap(it -> it.published().entrySet().stream())
         .filter(it -> it.getValue().stream().anyMatch(port::overlaps))
         .map(Map.Entry::getKey)

@@ -38,10 +38,9 @@ final class LogsCommand extends Subcommand {
 
   @Override
   public Integer call() throws InterruptedException {
-    tls.select(name);
     ConsoleScreen screen =
         otherScreen.orElseGet(() -> new ConsoleScreen(System.out, System.err, follow));
-    try (ConsoleTarget replicas = ConsoleTarget.find(List.of(name), tls.settings(), spec);
+    try (ConsoleTarget replicas = ConsoleTarget.find(List.of(name), tls.machines(this::note));
         ConsoleClient client = replicas.attach(screen)) {
       screen.awaitEnd(client, replicas.addresses(), PATIENCE_SECONDS);
     }

@@ -1,20 +1,17 @@
 package vmft.cli;
 
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import vmft.control.MachineReport;
-import vmft.control.ReplicaReport;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.find.FoundMachine;
+import vmft.find.Machines;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
-import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
 
 /** The judgement of {@link StatusCommand}, without its reasons. */
@@ -33,40 +30,27 @@ final class PsCommand extends Subcommand {
 
   @Override
   public Integer call() {
-    List<ReplicaReport> unlisted = new ArrayList<>(StatusCommand.findAll(spec));
-    List<ListedMachines> lists = new ArrayList<>(List.of(ListedMachines.ask(tls.settings(), "")));
-    for (LocalMachine machine : LocalMachine.all().stream().filter(LocalMachine::exists).toList()) {
-      if (machine.hasRunningHosts()) {
-        lists.add(ListedMachines.ask(LocalHostOptions.tlsOf(machine), ""));
-      } else if (machine.owner().isEmpty()) {
-        boolean runs = unlisted.removeIf(it -> ListedMachines.selects(it.machine(), machine));
-        add(machine.name(), withoutHosts(machine, runs).name());
+    Machines.Selection all = tls.machines(this::note).all();
+    for (FoundMachine machine : all.machines()) {
+      if (machine instanceof FoundMachine.Local local && !local.hasHosts()) {
+        add(local.name(), local.level().name());
       }
     }
-    for (ListedMachines list : lists) {
-      list.checkups().forEach(it -> add(it, list.fleet().orElseThrow()));
-      unlisted.removeIf(list::has);
-    }
-    for (MachineReport machine : MachineReport.of(unlisted)) {
-      boolean unknown = lists.stream().anyMatch(it -> it.isOfHosts(machine.first()));
-      add(machine.name(), unknown ? "UNKNOWN" : levelOf(machine).name());
+    for (FoundMachine machine : all.machines()) {
+      if (machine.checkup().isPresent()) {
+        add(machine.requireCheckup(), machine.list().fleet().orElseThrow());
+      } else if (machine.hasHosts()) {
+        MachineReport.of(machine.here().get()).forEach(it -> add(it.name(), "UNKNOWN"));
+      } else if (machine instanceof FoundMachine.ByHand) {
+        MachineReport.of(machine.here().get()).forEach(it -> add(it.name(), levelOf(it).name()));
+      }
     }
     println(table);
-    Optional<String> failure = lists.stream().flatMap(it -> it.failure().stream()).findFirst();
-    if (failure.isPresent()) {
+    if (!all.failures().isEmpty()) {
       throw new VmftException(
-          Failure.UNREACHABLE, "the machines of the hosts are UNKNOWN: " + failure.get());
+          Failure.UNREACHABLE, "the machines of the hosts are UNKNOWN: " + all.failures().get(0));
     }
     return ExitStatus.OK.code();
-  }
-
-  private static Health.Level withoutHosts(LocalMachine machine, boolean runs) {
-    if (runs || machine.isLocked()) {
-      return Health.Level.NOT_PROTECTED;
-    }
-    return machine.state().equals(Optional.of(LocalMachine.State.STARTED))
-        ? Health.Level.SILENT
-        : Health.Level.STOPPED;
   }
 
   private static Health.Level levelOf(MachineReport machine) {

@@ -9,8 +9,10 @@ import vmft.cli.relay.Fingerprint;
 import vmft.cli.relay.Parcel;
 import vmft.cli.relay.RelayClient;
 import vmft.control.ThisHost;
+import vmft.find.Machines;
 import vmft.host.commands.ListedRoute;
 import vmft.mail.GuestCommand;
+import vmft.tls.TlsSettings;
 
 /**
  * Lets this computer's host run a command; see {@link HostedCommands}. It loads neither picocli nor
@@ -105,11 +107,9 @@ final class RelayedCommand {
 
     private synchronized GuestCommand.Route direct() {
       if (direct == null) {
-        TlsOptions tls = new TlsOptions();
-        tls.select(machine);
-        direct =
-            new ListedRoute(
-                ListedHosts.open(ThisHost.hosts(tls.settings()), tls.settings()), machine);
+        Machines machines = new TlsOptions().machines(note -> {});
+        TlsSettings tls = machines.folder(machine).map(machines.tlsOf()).orElse(machines.tls());
+        direct = new ListedRoute(ListedHosts.open(ThisHost.hosts(tls), tls), machine);
       }
       return direct;
     }

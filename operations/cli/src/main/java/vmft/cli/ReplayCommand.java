@@ -159,7 +159,7 @@ public final class ReplayCommand extends Subcommand {
             && (!file.toString().contains(".")
                 || FlightRecorder.find(hosts.get(), file.toString(), it -> Optional.empty())
                     .isPresent()))) {
-      return replayPast(ListedMachines.recorder(TlsOptions.usual(), file.toString()));
+      return replayPast(MachinePast.of(new TlsOptions().machines(this::note), file.toString()));
     }
     if (at != null) {
       throw VmftException.badInput(

@@ -3,21 +3,17 @@ package vmft.cli;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Model.CommandSpec;
-import vmft.control.ReplicaReport;
 import vmft.core.Failure;
-import vmft.core.MachineId;
 import vmft.core.Program;
 import vmft.core.VmftException;
-import vmft.host.commands.Checkup;
+import vmft.find.FoundMachine;
+import vmft.find.Machines;
 import vmft.host.commands.ListedRoute;
 import vmft.host.records.Blueprint;
 import vmft.local.LocalMachine;
 import vmft.mail.GuestCommand;
 import vmft.mail.ServicesReport;
-import vmft.tls.TlsSettings;
 
 /**
  * Finds a service of a running machine, on a list of hosts or on this computer.
@@ -25,8 +21,7 @@ import vmft.tls.TlsSettings;
  * @param service null for the only one
  * @param outside whether the machine itself is wanted instead
  */
-record ServiceAccess(
-    String name, String service, boolean outside, TlsOptions tls, CommandSpec spec) {
+record ServiceAccess(String name, String service, boolean outside, Machines machines) {
   /** The guest reports every second, also to a replica that has just taken over. */
   private static final Duration REPORT = Duration.ofSeconds(3);
 
@@ -45,50 +40,28 @@ record ServiceAccess(
   }
 
   int with(Action action) throws InterruptedException {
-    tls.select(name);
-    TlsSettings settings = tls.settings();
-    ListedMachines listed = ListedMachines.ask(settings, name);
-    String plain = MachineId.displayName(name);
-    if (listed.checkups().stream()
-        .anyMatch(it -> it.machine().name().equals(name) || it.machine().name().equals(plain))) {
-      Checkup checkup = listed.one(name);
-      boolean hasServices = checkup.machine().has(Blueprint::hasServices);
-      String chosen =
-          choose(
-              hasServices,
-              ListedMachines.live(checkup),
-              () -> ListedMachines.live(ListedMachines.ask(settings, name).one(name)));
-      return ListedHosts.with(
-          settings,
-          registry -> action.run(new ListedRoute(registry, checkup.machine().name()), chosen));
-    }
-    Supplier<ReplicaReport> local =
-        () ->
-            LocalRoute.replicas(name, spec).stream()
-                .findFirst()
-                .orElseThrow(
-                    () -> {
-                      StatusCommand.refuseIfStopped(plain);
-                      listed.refuseUnknown(name);
-                      return VmftException.badInput(
-                          Program.named(
-                              "no machine named '%s' runs on this computer; see ./vmft status"),
-                          name);
-                    });
-    boolean hasVolume = LocalMachine.named(plain).volume().exists();
-    return action.run(new LocalRoute(name, spec), choose(hasVolume, local.get(), local));
+    FoundMachine machine = machines.findExact(name);
+    boolean hasServices =
+        machine.checkup().isPresent()
+            ? machine.requireCheckup().machine().has(Blueprint::hasServices)
+            : LocalMachine.named(machine.name()).volume().exists();
+    String chosen = choose(hasServices, machine);
+    return machine.checkup().isEmpty()
+        ? action.run(new LocalRoute(machine.id(), machines), chosen)
+        : ListedHosts.with(
+            machine.list().tls(),
+            registry -> action.run(new ListedRoute(registry, machine.name()), chosen));
   }
 
   /**
    * @param hasServices as far as is known without a report
    */
-  private String choose(boolean hasServices, ReplicaReport first, Supplier<ReplicaReport> again)
-      throws InterruptedException {
-    ServicesReport report = first.services();
+  private String choose(boolean hasServices, FoundMachine machine) throws InterruptedException {
+    ServicesReport report = machine.live().services();
     long begin = System.nanoTime();
     while (System.nanoTime() - begin < patienceWith(report, hasServices).toNanos()) {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-      report = again.get().services();
+      report = machines.findExact(machine.id()).live().services();
     }
     if (report == null) {
       throw hasServices

@@ -1,9 +1,8 @@
 package vmft.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -13,11 +12,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.control.ControlSocket;
@@ -27,14 +24,17 @@ import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
 import vmft.control.ThisHost;
 import vmft.core.Daemon;
-import vmft.core.Failure;
 import vmft.core.Program;
-import vmft.core.VmftException;
+import vmft.find.FoundMachine;
+import vmft.find.ListedMachines;
+import vmft.find.Machines;
 import vmft.host.commands.Checkup;
+import vmft.host.commands.RecentFindings;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.Health;
 import vmft.host.decisions.Identity;
 import vmft.host.decisions.Keepers;
+import vmft.host.files.Neighbours;
 import vmft.host.files.SetAsideCopy;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
@@ -42,9 +42,7 @@ import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
 import vmft.host.records.Setting;
 import vmft.json.Json;
-import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
-import vmft.protocol.ReplicaState;
 import vmft.protocol.Roster;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.ReplicaStatus.Tolerance;
@@ -57,9 +55,6 @@ import vmft.trace.TraceException;
  */
 @Command(name = "status", description = "Show whether each machine of your hosts is protected.")
 final class StatusCommand extends Subcommand {
-  /** A replica answers in milliseconds, unless its process is frozen or the host very busy. */
-  static final Duration PATIENCE = Duration.ofSeconds(5);
-
   /** Long enough for several batches. */
   private static final long RATE_MILLIS = 200;
 
@@ -77,73 +72,58 @@ final class StatusCommand extends Subcommand {
 
   @Mixin private TlsOptions tls;
 
+  /** Lines about recent damage, by list of hosts and by machine. Each list is asked once. */
+  private final Map<String, Map<String, List<String>>> findings = new TreeMap<>();
+
   @Override
   public Integer call() throws InterruptedException {
-    List<ReplicaReport> here = findAll(spec);
     CompletableFuture<Optional<String>> doubt =
         CompletableFuture.supplyAsync(this::doubtAboutHost, it -> Daemon.start("identity", it));
-    ListedMachines listed = ListedMachines.ask(tls.settings(), name);
-    List<LocalMachine> own = ownMachines();
-    List<ListedMachines> lists = new ArrayList<>(List.of(listed));
-    List<LocalMachine> withoutHosts = new ArrayList<>();
-    for (LocalMachine machine : own) {
-      if (machine.hasRunningHosts()) {
-        lists.add(ListedMachines.ask(LocalHostOptions.tlsOf(machine), ""));
-      } else if (machine.owner().isEmpty()) {
-        withoutHosts.add(machine);
-      }
-    }
-    List<ReplicaReport> others =
-        here.stream().filter(it -> lists.stream().noneMatch(list -> list.has(it))).toList();
-    boolean isKnown = !name.isEmpty() && (!listed.checkups().isEmpty() || !own.isEmpty());
-    List<ReplicaReport> unlisted =
-        !isKnown
-            ? others(others, listed)
-            : others.stream()
-                .filter(it -> listed.checkups().isEmpty() && it.machine().startsWith(name))
-                .toList();
+    Machines.Selection found = tls.machines(this::note).select(name);
+    ListedMachines list = found.list();
     if (json) {
-      List<JsonNode> replicas = new ArrayList<>(listed.json(here, unlisted));
-      lists.stream().skip(1).forEach(list -> replicas.addAll(list.json(here, List.of())));
+      List<JsonNode> replicas = new ArrayList<>();
+      found.machines().stream()
+          .sorted(Comparator.comparing(it -> it.checkup().isPresent()))
+          .forEachOrdered(it -> addJson(it, replicas));
       println(Json.pretty(replicas));
       return ExitStatus.OK.code();
     }
-    if (unlisted.isEmpty()
-        && own.isEmpty()
-        && listed.checkups().isEmpty()
-        && listed.failure().isEmpty()) {
+    if (found.machines().isEmpty() && list.failure().isEmpty()) {
       println(
-          listed.hosts().isEmpty()
+          list.hosts().isEmpty()
               ? Program.named("No machine is running on this host. To start one: ./vmft up kv")
               : Program.named(
                   "No machine is running on the hosts. To start one: ./vmft up kv --detach"));
     }
-    Map<Long, Long> logRates = logRates(here);
-    lists.forEach(list -> print(list, here, logRates));
-    List<MachineReport> rest = new ArrayList<>(MachineReport.of(unlisted));
-    for (LocalMachine machine : withoutHosts) {
-      Optional<MachineReport> running =
-          rest.stream().filter(it -> ListedMachines.selects(it.name(), machine)).findFirst();
-      println(describe(machine, running.isPresent()));
-      running.ifPresent(rest::remove);
-      running.ifPresent(it -> printReplicas(it, logRates));
+    found.failures().forEach(why -> println("The machines of the hosts are UNKNOWN: " + why + "."));
+    for (FoundMachine machine : found.machines()) {
+      print(machine);
     }
-    for (MachineReport machine : rest) {
-      if (lists.stream()
-          .anyMatch(it -> it.failure().isPresent() && it.isOfHosts(machine.first()))) {
-        println(machine.withoutMajority());
-        printReplicas(machine, logRates);
-      } else {
-        print(machine, logRates);
-      }
-    }
-    if (listed.hosts().isPresent()) {
-      doubt.join().ifPresent(it -> printf("WARNING: %s.%n", it));
-    }
-    if (listed.fleet().isPresent()) {
-      printHosts(listed.hosts().orElseThrow(), listed.fleet().get());
-    }
+    doubt.join().ifPresent(it -> printf("WARNING: %s.%n", it));
+    list.fleet().ifPresent(it -> printHosts(list.hosts().orElseThrow(), it));
     return ExitStatus.OK.code();
+  }
+
+  /** The reports of the replicas on this host and of the live one, with what the hosts know. */
+  private static void addJson(FoundMachine machine, List<JsonNode> nodes) {
+    List<ReplicaReport> replicas = new ArrayList<>(machine.here().get());
+    Optional<Checkup> checkup = machine.checkup();
+    var holder = checkup.flatMap(Checkup::holder).map(it -> seenHere(it, machine));
+    holder.filter(it -> !it.isHere()).ifPresent(replicas::add);
+    for (ReplicaReport replica : replicas) {
+      ObjectNode node = Json.MAPPER.valueToTree(replica);
+      checkup.flatMap(Checkup::promise).ifPresent(it -> node.put("connections", it.name()));
+      checkup.ifPresent(it -> node.set("health", Json.MAPPER.valueToTree(it.health())));
+      nodes.add(node);
+    }
+  }
+
+  /** Only replicas on this host have a process here. */
+  private static ReplicaReport seenHere(ReplicaReport replica, FoundMachine machine) {
+    return machine.here().get().stream().anyMatch(replica::isSameAs)
+        ? replica
+        : replica.elsewhere();
   }
 
   /** Asked apart from the records, which a clone cannot read while its real host leads. */
@@ -189,180 +169,84 @@ final class StatusCommand extends Subcommand {
     }
   }
 
-  /** The machines of this computer that the name selects. */
-  private List<LocalMachine> ownMachines() {
-    List<LocalMachine> all = LocalMachine.all().stream().filter(LocalMachine::exists).toList();
-    List<LocalMachine> exact = all.stream().filter(it -> it.name().equals(name)).toList();
-    return exact.isEmpty()
-        ? all.stream().filter(it -> ListedMachines.selects(name, it)).toList()
-        : exact;
-  }
-
-  private static String describe(LocalMachine machine, boolean runs) {
-    String state;
-    if (machine.isLocked()) {
-      return machine.name() + " is NOT PROTECTED: its hosts are starting or ending.";
-    } else if (runs) {
-      state = "is NOT PROTECTED: the process of its hosts has ended, and its ports are closed";
-    } else if (machine.state().equals(Optional.of(LocalMachine.State.STARTED))) {
-      state = "does NOT ANSWER: its processes have ended";
-    } else if (machine.state().equals(Optional.of(LocalMachine.State.OFF))) {
-      return Program.named("%s is STOPPED. To boot it: ./vmft start %1$s")
-          .formatted(machine.name());
+  private void print(FoundMachine machine) throws InterruptedException {
+    Optional<MachineReport> report = MachineReport.of(machine.here().get()).stream().findFirst();
+    if (machine.checkup().isPresent()) {
+      print(machine.list(), machine.requireCheckup());
+      var replicas = machine.requireCheckup().replicas().map(it -> seenHere(it, machine));
+      report = MachineReport.of(replicas.toList()).stream().findFirst();
+    } else if (machine instanceof FoundMachine.Local local && !local.hasHosts()) {
+      println(local.sentence());
+    } else if (machine.list().failure().isPresent()) {
+      report.ifPresent(it -> println(it.withoutMajority()));
     } else {
-      state = "is STOPPED";
+      report.ifPresent(this::print);
     }
-    return Program.named("%s %s. To continue it: ./vmft start %1$s")
-        .formatted(machine.name(), state);
+    if (report.isPresent()) {
+      printReplicas(report.get());
+    }
   }
 
-  private void print(ListedMachines listed, List<ReplicaReport> here, Map<Long, Long> logRates) {
-    listed
-        .failure()
-        .ifPresent(why -> println("The machines of the hosts are UNKNOWN: " + why + "."));
-    Map<String, List<String>> findings = listed.findings().get();
-    for (Checkup checkup : listed.checkups()) {
-      println(checkup.sentence());
-      if (checkup.holder().isPresent()) {
-        Fleet fleet = listed.fleet().orElseThrow();
-        println("  " + checkup.places(fleet));
-        if (checkup.health().toleratedFailures() > 0
-            && listed.hosts().flatMap(Hosts::localFolder).isEmpty()) {
-          println("  " + checkup.tolerance());
-        }
-        checkup.networkWarnings(fleet).forEach(it -> println("  WARNING: " + it));
-        checkup.spareWarnings(fleet).forEach(it -> println("  WARNING: " + it));
-      } else if (checkup.health().level() != Health.Level.SILENT) {
-        listed
-            .fleet()
-            .filter(it -> listed.hosts().flatMap(Hosts::localFolder).isEmpty())
-            .flatMap(it -> new Keepers(it, checkup.machine()).sentence())
-            .ifPresent(it -> println("  " + it));
+  private void print(ListedMachines listed, Checkup checkup) {
+    Fleet fleet = listed.fleet().orElseThrow();
+    Hosts hosts = listed.hosts().orElseThrow();
+    boolean isLocal = hosts.localFolder().isPresent();
+    println(checkup.sentence());
+    if (checkup.holder().isPresent()) {
+      println("  " + checkup.places(fleet));
+      if (checkup.health().toleratedFailures() > 0 && !isLocal) {
+        println("  " + checkup.tolerance());
       }
-      findings.getOrDefault(checkup.machine().name(), List.of()).forEach(it -> println("  " + it));
-      if (listed.hosts().flatMap(Hosts::localFolder).isPresent()) {
-        println("  " + LocalUp.LIMIT);
-      } else if (checkup.holder().isPresent()) {
-        checkup.promise().ifPresent(it -> println("  " + it.sentence()));
-      }
-      checkup
-          .machine()
-          .blueprint()
-          .ifPresent(it -> println("  architecture: " + it.architecture()));
-      Optional<String> images =
-          checkup.machine().blueprint().flatMap(it -> it.get(Setting.SERVICES));
-      images.stream()
-          .flatMap(it -> Stream.of(it.split(" ")))
-          .forEach(
-              it ->
-                  println(
-                      "  image of "
-                          + it.replaceFirst("^" + ServicesReport.ONLY + "=", "its service=")
-                              .replaceFirst("=", ": ")));
-      if (images.isPresent() && checkup.holder().filter(it -> it.services() == null).isPresent()) {
-        println("  the state of its services is UNKNOWN: its guest has not reported yet");
-      }
-      checkup
-          .report()
-          .ifPresent(report -> printReplicas(ListedMachines.seenFrom(here, report), logRates));
+      checkup.networkWarnings(fleet).forEach(it -> println("  WARNING: " + it));
+      checkup.spareWarnings(fleet).forEach(it -> println("  WARNING: " + it));
+    } else if (checkup.health().level() != Health.Level.SILENT && !isLocal) {
+      new Keepers(fleet, checkup.machine()).sentence().ifPresent(it -> println("  " + it));
+    }
+    Neighbours neighbours = new Neighbours(hosts, listed.tls(), () -> fleet);
+    findings
+        .computeIfAbsent(
+            hosts.cluster().toString(), it -> RecentFindings.of(neighbours, listed.checkups()))
+        .getOrDefault(checkup.machine().name(), List.of())
+        .forEach(it -> println("  " + it));
+    if (isLocal) {
+      println("  " + LocalUp.LIMIT);
+    } else if (checkup.holder().isPresent()) {
+      checkup.promise().ifPresent(it -> println("  " + it.sentence()));
+    }
+    checkup.machine().blueprint().ifPresent(it -> println("  architecture: " + it.architecture()));
+    Optional<String> images = checkup.machine().blueprint().flatMap(it -> it.get(Setting.SERVICES));
+    images.stream()
+        .flatMap(it -> Stream.of(it.split(" ")))
+        .forEach(
+            it ->
+                println(
+                    "  image of "
+                        + it.replaceFirst("^" + ServicesReport.ONLY + "=", "its service=")
+                            .replaceFirst("=", ": ")));
+    if (images.isPresent() && checkup.holder().filter(it -> it.services() == null).isPresent()) {
+      println("  the state of its services is UNKNOWN: its guest has not reported yet");
     }
   }
 
-  private List<ReplicaReport> others(List<ReplicaReport> here, ListedMachines listed) {
-    if (!name.isEmpty() && here.stream().noneMatch(it -> it.machine().startsWith(name))) {
-      listed.refuseUnknown(name);
+  /** Measures the log's rate at a live replica on this host; empty for any other replica. */
+  private static String logRate(ReplicaReport replica) throws InterruptedException {
+    if (!replica.isHere() || !replica.status().state().isLive()) {
+      return "";
     }
-    return select(name, here);
-  }
-
-  /**
-   * @param name the machine's name or its beginning; empty for all machines
-   */
-  private static List<ReplicaReport> select(String name, List<ReplicaReport> all) {
-    List<ReplicaReport> exact = all.stream().filter(it -> it.machine().equals(name)).toList();
-    List<ReplicaReport> found =
-        exact.isEmpty() ? all.stream().filter(it -> it.machine().startsWith(name)).toList() : exact;
-    if (found.isEmpty() && !name.isEmpty()) {
-      refuseIfStopped(name);
-      throw VmftException.badInput(
-          "no machine named '%s' answers on this host. Running: %s", name, names(all));
-    }
-    return found;
-  }
-
-  /** For a command that has found no replica of a machine. */
-  static void refuseIfStopped(String name) {
-    for (LocalMachine machine : LocalMachine.all()) {
-      if (machine.name().equals(name) && machine.keepsHosts() && !machine.isLocked()) {
-        throw VmftException.badInput(describe(machine, false));
-      }
-    }
-  }
-
-  /** Finds the replicas of the one machine that a command is to change. */
-  static List<ReplicaReport> findOne(String name, CommandSpec command) {
-    if (name.isBlank()) {
-      throw VmftException.badInput(
-          "the name of the machine is empty. Running: " + names(findAll(command)));
-    }
-    List<ReplicaReport> found = select(name, findAll(command));
-    if (found.stream().map(ReplicaReport::machine).distinct().count() > 1) {
-      throw VmftException.badInput(
-          "several machines have names that begin with '%s'; choose one of %s", name, names(found));
-    }
-    return found;
-  }
-
-  private static String names(List<ReplicaReport> replicas) {
-    String names =
-        replicas.stream()
-            .map(ReplicaReport::machine)
-            .distinct()
-            .sorted()
-            .collect(Collectors.joining(", "));
-    return names.isEmpty() ? "none" : names;
-  }
-
-  static List<ReplicaReport> findAll(CommandSpec command) {
-    PrintWriter err = command.commandLine().getErr();
     try {
-      return ControlSocket.findReplicas(
-          PATIENCE,
-          process ->
-              err.printf(
-                  "vmft: process %d does not answer: it is frozen, or this host is very busy%n",
-                  process));
+      var before = ControlSocket.ask(replica.process(), ReplicaRequest.STATUS, Machines.PATIENCE);
+      long start = System.nanoTime();
+      TimeUnit.MILLISECONDS.sleep(RATE_MILLIS);
+      var after = ControlSocket.ask(replica.process(), ReplicaRequest.STATUS, Machines.PATIENCE);
+      double rate =
+          after.status().logBytesSince(before.status()) * 1e9 / (System.nanoTime() - start);
+      return ", %,d kB of log per second".formatted((long) rate / 1000);
     } catch (IOException e) {
-      throw new VmftException(Failure.FAILED, e.getMessage(), e);
+      return ""; // it has just ended; the first answer is still worth showing
     }
   }
 
-  /** Bytes of log per second, by process. */
-  private static Map<Long, Long> logRates(List<ReplicaReport> replicas)
-      throws InterruptedException {
-    Map<Long, Long> rates = new TreeMap<>();
-    for (ReplicaReport replica : replicas) {
-      if (replica.status().isProtected() && replica.status().state().isLive()) {
-        try {
-          rates.put(replica.process(), logRate(replica.process()));
-        } catch (IOException e) {
-          // it has just ended; the first answer is still worth showing
-        }
-      }
-    }
-    return rates;
-  }
-
-  private static long logRate(long process) throws IOException, InterruptedException {
-    ReplicaStatus before = ControlSocket.ask(process, ReplicaRequest.STATUS, PATIENCE).status();
-    long start = System.nanoTime();
-    TimeUnit.MILLISECONDS.sleep(RATE_MILLIS);
-    ReplicaStatus after = ControlSocket.ask(process, ReplicaRequest.STATUS, PATIENCE).status();
-    return (long) (after.logBytesSince(before) * 1e9 / (System.nanoTime() - start));
-  }
-
-  private void print(MachineReport machine, Map<Long, Long> logRates) {
-    ReplicaReport first = machine.first();
+  private void print(MachineReport machine) {
     machine
         .pause()
         .ifPresent(
@@ -373,11 +257,10 @@ final class StatusCommand extends Subcommand {
                   machine.name());
             });
     println(machine.protection());
-    howToProtect(first).forEach(line -> println("  " + line));
-    printReplicas(machine, logRates);
+    machine.first().howToProtect().forEach(line -> println("  " + line));
   }
 
-  private void printReplicas(MachineReport machine, Map<Long, Long> logRates) {
+  private void printReplicas(MachineReport machine) throws InterruptedException {
     ReplicaReport first = machine.first();
     if (first.services() != null) {
       first.services().lines().forEach(line -> println("  " + line));
@@ -400,9 +283,7 @@ final class StatusCommand extends Subcommand {
                       it.host()));
     }
     if (first.status().isProtected()) {
-      Long rate = logRates.get(first.process());
-      String log = rate == null ? "" : ", %,d kB of log per second".formatted(rate / 1000);
-      printf("  term %d%s%n", first.status().term(), log);
+      printf("  term %d%s%n", first.status().term(), logRate(first));
     }
     machine.replicas().stream()
         .filter(replica -> replica.status().term() == first.status().term())
@@ -417,23 +298,6 @@ final class StatusCommand extends Subcommand {
     long cap = TimeUnit.NANOSECONDS.toMillis(tolerance.maxSilenceNanos());
     return "a silent host is tolerated for %d ms%s"
         .formatted(limit, cap == 0 ? "" : " (--max-silence " + cap + ")");
-  }
-
-  static List<String> howToProtect(ReplicaReport replica) {
-    if (replica.status().state() != ReplicaState.UNPROTECTED) {
-      return List.of();
-    }
-    if (replica.supervised()) {
-      return List.of(
-          replica.status().protectionOff()
-              ? Program.named("To turn protection on again: ./vmft reprotect ") + replica.machine()
-              : "It gets a new backup soon.");
-    }
-    return replica.protect() == null
-        ? List.of(
-            Program.named(
-                "It was started without a way to add a backup; see ./vmft protect --help"))
-        : List.of("To protect it, start a new backup:", "  " + replica.protect());
   }
 
   /** A primary knows only the IP address of a backup that has joined it, and not its name. */

@@ -4,11 +4,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 import vmft.core.UserFolders;
-import vmft.local.LocalMachine;
+import vmft.find.Machines;
 import vmft.tls.TlsSettings;
 
 /** Certificates for connections to other hosts; the same in every command that opens one. */
@@ -58,27 +58,9 @@ public final class TlsOptions {
     settings = settings().withHostsIn(list);
   }
 
-  /**
-   * Lets the command talk to the hosts of a running {@link LocalMachine}, if the name selects one.
-   * A machine of this computer's own list of hosts comes first.
-   *
-   * @param name of a machine, with or without its hash, or its beginning
-   */
-  void select(String name) {
-    List<LocalMachine> running =
-        LocalMachine.all().stream()
-            .filter(it -> ListedMachines.selects(name, it) && it.hasRunningHosts())
-            .toList();
-    Optional<LocalMachine> exact =
-        running.stream().filter(it -> it.name().equals(name)).findFirst();
-    exact
-        .or(
-            () ->
-                running.size() == 1 && !name.isBlank()
-                    ? Optional.of(running.get(0))
-                    : Optional.empty())
-        .filter(it -> ListedMachines.ask(settings(), name).checkups().isEmpty())
-        .ifPresent(it -> settings = LocalHostOptions.tlsOf(it));
+  /** The machines that a command with these options can name. */
+  Machines machines(Consumer<String> notes) {
+    return ListedHosts.machines(settings(), notes);
   }
 
   private TlsSettings choose() {

@@ -128,10 +128,15 @@ class OneComputerTest {
         .start("up echo --name talk")
         .awaitMessage("talk is running, in process " + first.process().pid())
         .awaitExit(2);
+    assertThat(computer.run(0, "status tal")).contains("talk is ");
+    assertThat(computer.run(0, "logs tal")).contains("1: one");
+    computer.start("stop tal").awaitMessage("needs the whole name").awaitExit(2);
     computer.run(0, "stop talk");
     first.awaitExit(0);
     computer.start("logs talk").awaitMessage("talk is STOPPED").awaitExit(2);
     computer.run(2, "remove talk");
+    computer.run(2, "remove tal --discard");
+    computer.run(2, "remove talk-0123456789abcdef --discard"); // the hash of another machine
     computer.run(0, "start talk");
 
     computer.start("up talk").type("two").awaitOutput("2: two").type("poweroff").awaitExit(0);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import vmft.control.ControlSocket;
 import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
+import vmft.core.MachineId;
 import vmft.protocol.ReplicaState;
 import vmft.protocol.Roster;
 import vmft.replica.ReplicaStatus;
@@ -95,12 +96,46 @@ class StatusCommandTest {
     try (ControlSocket first = listen("test-1");
         ControlSocket second = listen("test-12")) {
       assertThat(vmft("failover", ""))
-          .contains("the name of the machine is empty. Running: ", "test-1, test-12");
+          .contains("the name of the machine is empty. Machines: ", "test-1, test-12");
       assertThat(vmft("suspend", " ", "x.vm")).contains("the name of the machine is empty");
       assertThat(vmft("unprotect", "test"))
           .contains(
               "several machines have names that begin with 'test'; choose one of test-1, test-12");
       assertThat(vmft("unprotect", "test-1")).contains("test-1 is unchanged: not now");
+    }
+  }
+
+  @Test
+  void wholeNameMeansTheSameMachineInEachCommand() throws IOException {
+    String id = MachineId.create("same").name();
+    try (ControlSocket meant = listen(id);
+        ControlSocket longer = listen("same-2")) {
+      for (String name : List.of("same", id)) {
+        assertThat(vmft("status", name)).contains(id + " is PROTECTED").doesNotContain("same-2 ");
+        for (String command : List.of("failover", "unprotect", "reprotect")) {
+          assertThat(vmft(command, name)).contains(id + " is unchanged: not now");
+        }
+        for (String command : List.of("snapshot", "suspend")) {
+          assertThat(vmft(command, name, "x.vm")).contains(id + " is unchanged: not now");
+        }
+        assertThat(vmft("logs", name)).contains("the console of same is the terminal");
+        assertThat(vmft("exec", name, "true")).contains(name + " has no services");
+        assertThat(vmft("stop", name)).contains(id + " was started by hand");
+      }
+    }
+  }
+
+  @Test
+  void beginningOfANameStopsNoMachine() throws IOException {
+    try (ControlSocket socket = listen("lonely")) {
+      assertThat(vmft("snapshot", "lone", "x.vm")).contains("lonely is unchanged: not now");
+      assertThat(
+              List.of(
+                  vmft("suspend", "lone", "x.vm"),
+                  vmft("stop", "lone"),
+                  vmft("remove", "lone", "--discard"),
+                  vmft("exec", "lone", "true")))
+          .allMatch(it -> it.contains("needs the whole name, as in lonely"));
     }
   }
 

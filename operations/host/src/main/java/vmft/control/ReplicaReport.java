@@ -3,9 +3,11 @@ package vmft.control;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import vmft.core.Program;
 import vmft.event.Event;
 import vmft.host.records.Reach;
 import vmft.mail.ServicesReport;
+import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 
 /**
@@ -90,6 +92,24 @@ public record ReplicaReport(
 
   private static String placeOf(String address) {
     return LOOPBACK.matcher(address).lookingAt() ? address : address.replaceFirst(":\\d+$", "");
+  }
+
+  /** Lines that say how an unprotected machine gets a backup; none in any other state. */
+  public List<String> howToProtect() {
+    if (status.state() != ReplicaState.UNPROTECTED) {
+      return List.of();
+    }
+    if (supervised) {
+      return List.of(
+          status.protectionOff()
+              ? Program.named("To turn protection on again: ./vmft reprotect ") + machine
+              : "It gets a new backup soon.");
+    }
+    return protect == null
+        ? List.of(
+            Program.named(
+                "It was started without a way to add a backup; see ./vmft protect --help"))
+        : List.of("To protect it, start a new backup:", "  " + protect);
   }
 
   /** Whether both reports come from one replica. */
