@@ -46,7 +46,7 @@ abstract class ChangeCommand extends Subcommand {
   @Parameters(
       index = "0",
       paramLabel = "NAME",
-      description = "Name of the machine. Except for suspend, its beginning is enough.")
+      description = "Name of the machine. Its beginning is enough.")
   private String name;
 
   @Mixin private TlsOptions tls;
@@ -80,7 +80,7 @@ abstract class ChangeCommand extends Subcommand {
     if (past().isPresent()) {
       return saveFromStore(machines, name, past().get(), file);
     }
-    FoundMachine found = kind == Kind.SUSPEND ? machines.findExact(name) : machines.find(name);
+    FoundMachine found = machines.find(name);
     if (kind == Kind.FAILOVER && found instanceof FoundMachine.Listed) {
       found.list().failure().ifPresent(it -> note("No spare can join first: " + it));
       found = found.checkup().isPresent() ? addBackup(found, machines) : found;

@@ -126,12 +126,13 @@ class StatusCommandTest {
   }
 
   @Test
-  void beginningOfANameStopsNoMachine() throws IOException {
+  void beginningOfANameDestroysNothing() throws IOException {
     try (ControlSocket socket = listen("lonely")) {
-      assertThat(vmft("snapshot", "lone", "x.vm")).contains("lonely is unchanged: not now");
+      for (String saves : List.of("snapshot", "suspend")) {
+        assertThat(vmft(saves, "lone", "x.vm")).contains("lonely is unchanged: not now");
+      }
       assertThat(
               List.of(
-                  vmft("suspend", "lone", "x.vm"),
                   vmft("stop", "lone"),
                   vmft("remove", "lone", "--discard"),
                   vmft("exec", "lone", "true")))
