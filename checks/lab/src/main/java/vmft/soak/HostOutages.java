@@ -168,18 +168,11 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
         });
   }
 
-  private String broken() {
-    return clients.values().stream()
-        .map(Pgbench::broken)
-        .filter(it -> !it.isEmpty())
-        .findFirst()
-        .orElse("");
-  }
-
   @Override
   public void check(Proof proof) {
     String which = addresses.size() == 1 ? "no connection" : "no connection through another host";
-    proof.checkNo(broken(), which + " broke", strikes.size() + " faults");
+    proof.checkNo(
+        Pgbench.firstBroken(clients.values()), which + " broke", strikes.size() + " faults");
     if (HostFault.SICK_DISKS.contains(plan.get(0).getValue())) {
       proof.checkNo(falseStatus, "status named each sick disk", strikes.size() + " faults");
     }
@@ -209,6 +202,6 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
       String fault = strike.fault.name().toLowerCase(Locale.ROOT);
       rounds.add(new Round(strike.host, fault, strike.role, pause, wait));
     }
-    return new Totals(rounds, broken());
+    return new Totals(rounds, Pgbench.firstBroken(clients.values()));
   }
 }
