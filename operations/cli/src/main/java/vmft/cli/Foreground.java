@@ -18,14 +18,12 @@ import vmft.core.VmftException;
 import vmft.event.Event;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
-import vmft.host.decisions.Placement;
 import vmft.host.loops.Notes;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
-import vmft.mail.ServicesReport;
 
 /**
  * Shows a {@link LocalMachine} in the terminal of the command that runs its hosts: its console, and
@@ -41,12 +39,6 @@ final class Foreground {
 
   /** For the last output of a guest that has powered off. */
   private static final Duration LAST_OUTPUT = Duration.ofSeconds(2);
-
-  /**
-   * A backup that joins during the boot has to replay it, and doubles the time until services
-   * answer.
-   */
-  private static final Duration HEAD_START = Duration.ofSeconds(20);
 
   private static final int SIGNALLED = 128;
 
@@ -75,12 +67,6 @@ final class Foreground {
   /** Whether the next step of the hosts ends with a record at the arbiter. */
   private boolean awaitsRecord;
 
-  /** Until then, services may boot without a backup; in monotonic nanoseconds. */
-  private long headStartEnd;
-
-  /** Both other hosts are in turn after the head start. Until then, only one starts a backup. */
-  private long firstJoinEnd;
-
   Foreground(LocalMachine machine, EmbeddedHosts hosts, PrintWriter err) {
     this.machine = machine;
     this.hosts = hosts;
@@ -94,9 +80,9 @@ final class Foreground {
     boolean temporary = machine.state().orElseThrow().isTemporary();
     CleanStop.onSignals(signal -> requestEnd(hasServices ? 0 : SIGNALLED + signal));
     boolean bootsServices = hasServices && first.state() == MachineState.BOOTING;
-    headStartEnd = System.nanoTime() + (bootsServices ? HEAD_START.toNanos() : 0);
-    firstJoinEnd = headStartEnd + (bootsServices ? Placement.JOIN.toNanos() * 2 : 0);
-    // A small guest ends within moments once it has its backup, so the console comes first.
+    hosts.giveHeadStart();
+    // Only one process starts until it runs the machine. A second one would become its backup at
+    // once: it would slow a boot down, and let a small guest end before its console is shown.
     hosts.admit(temporary || bootsServices ? 1 : Integer.MAX_VALUE);
     hosts.wakeOnChanges();
     try (Terminal terminal = hasServices ? null : Terminal.raw()) {
@@ -148,9 +134,7 @@ final class Foreground {
             || (now.holder().isPresent() && record.backup().isEmpty());
     if (now.holder().isPresent()) {
       showConsole(now, hasServices);
-    }
-    if (temporary ? now.holder().isPresent() : !hasHeadStart(now)) {
-      hosts.admit(System.nanoTime() - firstJoinEnd < 0 ? 2 : Integer.MAX_VALUE);
+      hosts.admit(Integer.MAX_VALUE);
     }
     boolean wanted = record.isWanted(Wanted.RUNNING);
     if (record.isOff() || (!wanted && !record.hasReplica())) {
@@ -168,14 +152,6 @@ final class Foreground {
       reportTakeover(now);
     }
     return true;
-  }
-
-  private boolean hasHeadStart(Checkup now) {
-    return System.nanoTime() - headStartEnd < 0
-        && now.holder()
-            .map(ReplicaReport::services)
-            .filter(it -> it.services().stream().anyMatch(ServicesReport.Service::runs))
-            .isEmpty();
   }
 
   /**

@@ -116,8 +116,10 @@ final class HostLoop implements HostController.Host, AutoCloseable {
             : Optional.empty();
     this.files = witness ? Optional.empty() : offerFiles(neighbours());
     threads.execute(new ScrubLoop(neighbours()));
+    // If all replicas of a machine die, no record changes.
     Supervisor.Host processes =
-        new ReplicaProcesses(registry.hosts(), registry.tls(), watched(service.launcher()));
+        new ReplicaProcesses(
+            registry.hosts(), registry.tls(), service.launcher(), () -> onChange.run());
     threads.execute(() -> run(processes, notes));
     threads.execute(() -> registry.followChanges(() -> onChange.run(), () -> onCalm.run()));
     Optional<SingleSwitches> switches =
@@ -125,15 +127,6 @@ final class HostLoop implements HostController.Host, AutoCloseable {
             ? Optional.of(new SingleSwitches(registry, notes))
             : Optional.empty();
     threads.execute(() -> serve(switches, notes));
-  }
-
-  /** If all replicas of a machine die, no record changes. */
-  private HostService.Launcher watched(HostService.Launcher launcher) {
-    return (machine, log) -> {
-      Process replica = launcher.start(machine, log);
-      var unused = replica.onExit().thenRun(() -> onChange.run());
-      return replica;
-    };
   }
 
   private Neighbours neighbours() {

@@ -72,6 +72,11 @@ public record HostService(
      * @param log receives what the process prints
      */
     Process start(String machine, Path log) throws IOException;
+
+    /** See {@link Supervisor.Host#givesHeadStart}. */
+    default boolean givesHeadStart() {
+      return false;
+    }
   }
 
   /**
@@ -115,7 +120,7 @@ public record HostService(
           }
           new HostDrain(hosts).cancel();
           var unused = LaunchProbe.HERE; // lists the files that are installed now
-          Supervisor.prepareRecoveries(new ReplicaProcesses(hosts, tls, launcher));
+          Supervisor.prepareRecoveries(new ReplicaProcesses(hosts, tls, launcher, () -> {}));
           serve(hosts, tls, sink);
         }
       }

@@ -20,8 +20,13 @@ import vmft.setup.Engine;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
 
-/** The real folders, processes and probes of a {@link Supervisor}. */
-record ReplicaProcesses(Hosts hosts, TlsSettings tls, HostService.Launcher launcher)
+/**
+ * The real folders, processes and probes of a {@link Supervisor}.
+ *
+ * @param onExit runs when the process of a replica has ended
+ */
+record ReplicaProcesses(
+    Hosts hosts, TlsSettings tls, HostService.Launcher launcher, Runnable onExit)
     implements Supervisor.Host {
   private record Launched(Process process, MachineFolder folder) implements Supervisor.Child {
     @Override
@@ -102,6 +107,13 @@ record ReplicaProcesses(Hosts hosts, TlsSettings tls, HostService.Launcher launc
   @Override
   public Supervisor.Child launch(String machine) throws IOException {
     MachineFolder folder = files(machine);
-    return new Launched(launcher.start(machine, folder.startLog()), folder);
+    Process replica = launcher.start(machine, folder.startLog());
+    var unused = replica.onExit().thenRun(onExit);
+    return new Launched(replica, folder);
+  }
+
+  @Override
+  public boolean givesHeadStart() {
+    return launcher.givesHeadStart();
   }
 }

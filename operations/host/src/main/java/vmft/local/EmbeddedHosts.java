@@ -29,6 +29,7 @@ import vmft.event.EventSink;
 import vmft.host.Alarms;
 import vmft.host.ExportArgument;
 import vmft.host.HostService;
+import vmft.host.decisions.Placement;
 import vmft.host.files.FolderLock;
 import vmft.host.files.MachineFolder;
 import vmft.host.loops.Supervisor;
@@ -91,6 +92,7 @@ public final class EmbeddedHosts implements AutoCloseable {
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
   private int launched;
   private int admitted;
+  private volatile boolean headStart;
   private PrintStream log;
   private Registry registry;
 
@@ -161,7 +163,7 @@ public final class EmbeddedHosts implements AutoCloseable {
             new Alarms(null, null),
             false,
             settings.silenceLimit(),
-            (name, file) -> launch(new MachineFolder(host, file.getParent())));
+            launcherOf(host));
     int port =
         ThisHost.hosts(tlsOf(host)).members().stream()
             .filter(it -> it.name().equals(host))
@@ -207,6 +209,25 @@ public final class EmbeddedHosts implements AutoCloseable {
   /** Lets the hosts run up to this many processes at a time. */
   public synchronized void admit(int processes) {
     admitted = processes;
+  }
+
+  /** From now on, services boot before their backup joins; see {@link Placement#isHeadStart}. */
+  public void giveHeadStart() {
+    headStart = true;
+  }
+
+  private HostService.Launcher launcherOf(String host) {
+    return new HostService.Launcher() {
+      @Override
+      public Process start(String name, Path file) throws IOException {
+        return launch(new MachineFolder(host, file.getParent()));
+      }
+
+      @Override
+      public boolean givesHeadStart() {
+        return headStart;
+      }
+    };
   }
 
   private synchronized Process launch(MachineFolder folder) throws IOException {

@@ -396,6 +396,7 @@ final class DurableReplica extends SimReplica {
         || status.roster().backups().size() != backups.size()) {
       term = status.term();
       backups = status.roster().backups().stream().map(it -> joined.get(it.replica())).toList();
+      backups.forEach(it -> partner = it.address().toString());
       Violation.unless(
           replica.haltCause() != HaltCause.DIVERGED, "replicas never diverge", replica::reason);
       if (next.isFinal()) {

@@ -60,6 +60,7 @@ public final class FleetSimulation {
     world.reportsChanges = (focus == Focus.FLEET || focus == Focus.STORES) && seed % 10 != 0;
     world.reportsObstacles = world.reportsChanges && !world.onlyPairs && seed % 10 != 7;
     world.reportsUsedBytes = seed % 10 != 8;
+    world.givesHeadStart = focus == Focus.FLEET && seed % 10 == 6;
     if (seed % 2 == 0) {
       world.durables = world.durables.withoutBusyInterval();
     }

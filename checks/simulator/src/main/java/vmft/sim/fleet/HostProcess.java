@@ -157,6 +157,11 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
   }
 
   @Override
+  public boolean givesHeadStart() {
+    return world.givesHeadStart;
+  }
+
+  @Override
   public Folder files(String machine) {
     return world.folder(node, machine);
   }

@@ -289,6 +289,7 @@ final class ModelReplica extends SimReplica {
     } else {
       live.newcomer = null;
       live.backups = Stream.concat(live.backups.stream(), Stream.of(this)).toList();
+      live.partner = address().toString();
       become(ReplicaState.BACKUP);
       live.become(ReplicaState.PRIMARY);
       live.tellMembers();

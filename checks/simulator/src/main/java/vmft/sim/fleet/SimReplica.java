@@ -27,6 +27,7 @@ import vmft.host.records.Reach;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Records.Write;
 import vmft.host.records.VolumeReport;
+import vmft.mail.ServicesReport;
 import vmft.protocol.ReplicaState;
 import vmft.protocol.TermHolder;
 import vmft.run.Clearance;
@@ -66,6 +67,9 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   /** The number of the last write in its memory. */
   long memory;
+
+  /** Where the last replica that has joined it listens; null if none has. */
+  String partner;
 
   boolean crashed;
   private HostAndPort address;
@@ -370,7 +374,30 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
         world.reportsUsedBytes ? new VolumeReport(Equipment.VOLUME_BYTES, 0, null) : null;
     Reach reach = new Reach(true, List.of(), null, storeReport(), null, volume, null, null);
     return new ReplicaReport(
-        null, 0, machine, 0, null, null, null, false, 0, null, status(), reach, null, null, null);
+        null,
+        0,
+        machine,
+        0,
+        null,
+        partner,
+        null,
+        false,
+        0,
+        null,
+        status(),
+        reach,
+        null,
+        services(),
+        null);
+  }
+
+  /** Services need up to 30 s to boot, so some outlast their head start. Null until they run. */
+  private ServicesReport services() {
+    long bootNanos = Duration.ofSeconds(decidedAt % 31).toNanos();
+    return world.givesHeadStart && blueprint.hasServices() && world.now() >= decidedAt + bootNanos
+        ? new ServicesReport(
+            0, 0, 0, List.of(new ServicesReport.Service(ServicesReport.ONLY, "running", "")))
+        : null;
   }
 
   final boolean obeys(String machine, ReplicaRequest order) {

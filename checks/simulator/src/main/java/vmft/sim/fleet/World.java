@@ -63,6 +63,9 @@ final class World {
   /** Whether replicas say how much of their volume is used. */
   boolean reportsUsedBytes = true;
 
+  /** Whether services boot before their backup joins, as they do on one computer. */
+  boolean givesHeadStart;
+
   /** When the arbiter has last begun without data; 0 if only at the start. */
   long foundedAt;
 
@@ -105,6 +108,7 @@ final class World {
     reportsChanges = other.reportsChanges;
     reportsObstacles = other.reportsObstacles;
     reportsUsedBytes = other.reportsUsedBytes;
+    givesHeadStart = other.givesHeadStart;
     byName.putAll(other.byName);
     nodes.addAll(other.givenUp);
     arbiter = new ModelArbiter(this, other.arbiter);

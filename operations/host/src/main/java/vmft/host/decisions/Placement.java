@@ -22,6 +22,7 @@ import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 import vmft.host.records.Obstacle;
 import vmft.host.records.Records.Reliance;
+import vmft.mail.ServicesReport;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 
@@ -65,6 +66,9 @@ public record Placement(
 
   /** The longest wait for a host with a recent copy of the volume. */
   public static final Duration RETURN = Duration.ofMinutes(1);
+
+  /** The longest time for which services boot without a backup; see {@link #isHeadStart}. */
+  public static final Duration HEAD_START = Duration.ofSeconds(20);
 
   /** What a gigabit link carries. */
   private static final long COPIED_PER_SECOND = 100 << 20;
@@ -190,6 +194,36 @@ public record Placement(
         || (live.state() == ReplicaState.PRIMARY
             && live.roster().hasRoomForSecond()
             && fleet.wantsSecondBackup(machine));
+  }
+
+  /**
+   * Whether a host that shares its processors with the primary still lets the services boot alone.
+   * A backup that joins during the boot has to replay it, and doubles the time until they answer.
+   *
+   * <p>The first host in turn waits until a service runs, at most for {@link #HEAD_START}. The
+   * turns of the others begin after that limit, so that only one host starts the first backup.
+   *
+   * @param hadPartner whether the live replica has ever had a backup
+   * @param services what the guest has reported to the live replica
+   * @param vacant for how long this host has seen the machine without a backup
+   */
+  public static boolean isHeadStart(
+      Fleet fleet,
+      MachineRecord machine,
+      String host,
+      boolean hadPartner,
+      Optional<ServicesReport> services,
+      Duration vacant) {
+    if (hadPartner || !machine.wasBooted() || !machine.blueprint().orElseThrow().hasServices()) {
+      return false;
+    }
+    int place = fleet.candidates(machine).indexOf(host);
+    boolean serviceRuns =
+        services.stream()
+            .flatMap(it -> it.services().stream())
+            .anyMatch(ServicesReport.Service::runs);
+    return !(place == 0 && serviceRuns)
+        && vacant.compareTo(HEAD_START.plus(JOIN.multipliedBy(Math.max(0, place)))) < 0;
   }
 
   /**

@@ -8,10 +8,12 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
+import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.NextStep;
+import vmft.host.decisions.Placement;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
@@ -44,6 +46,9 @@ public final class Supervisor {
   /** The folders and processes of this host. */
   public interface Host extends Surveyor.Host {
     int processors();
+
+    /** Whether this host obeys {@link Placement#isHeadStart}. */
+    boolean givesHeadStart();
 
     /** The machines that have a store here, and whose replicas the supervisor starts. */
     List<String> storedMachines() throws IOException;
@@ -293,7 +298,7 @@ public final class Supervisor {
     private Promise<Void> act(NextStep step, Observation seen, Inventory local) {
       survey.onFilesPresent();
       if (step.needsProcess(local)) {
-        boolean due = loop.now() - changedAt >= backoff;
+        boolean due = loop.now() - changedAt >= backoff && !isHeadStart(seen);
         return due && (seen.holder().isEmpty() || joins.admits(name, loop.now()))
             ? reportingFailure(seen, launch())
             : Promise.done();
@@ -323,6 +328,18 @@ public final class Supervisor {
                       ? files.lock()
                       : Optional.empty())
           .then(lock -> lock.isEmpty() ? Promise.done() : takeIdleStep(lock.get(), seen, step));
+    }
+
+    private boolean isHeadStart(Observation seen) {
+      return seen.holder().isPresent()
+          && host.givesHeadStart()
+          && Placement.isHeadStart(
+              seen.fleet(),
+              seen.machine(),
+              files.host(),
+              seen.holder().get().partner() != null,
+              seen.holder().map(ReplicaReport::services),
+              seen.vacant());
     }
 
     private Promise<Void> launch() {
