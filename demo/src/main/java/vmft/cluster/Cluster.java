@@ -21,6 +21,9 @@ import vmft.tls.CertificateAuthority;
  * The arbiter, the switch, and every other process of a pair. All of them end when the cluster is
  * closed or this process ends. Logs, events and packet captures go to one folder.
  *
+ * <p>The arbiter is either three processes of {@code vmft host}, as operators run it, or three of
+ * {@code vmft tas}, for replicas that are started by hand.
+ *
  * <p>Thread-safe where it starts and stops processes.
  */
 public final class Cluster implements AutoCloseable {
@@ -50,19 +53,36 @@ public final class Cluster implements AutoCloseable {
   private final List<String> switchOptions = new ArrayList<>();
   private VmftProcess networkSwitch;
 
-  /** Prepares a cluster without starting anything. */
+  /** Null if the replicas are started by hand. */
+  private HostGroup hosts;
+
+  /** Prepares a cluster of hosts, whose pair {@code vmft up} starts. Starts nothing. */
+  public static Cluster ofHosts(Path folder) throws IOException, InterruptedException {
+    Cluster cluster = new Cluster(folder);
+    cluster.hosts =
+        Lab.isPresent()
+            ? new HostGroup(folder, HostGroup.Site.LAB, HostGroup.NAMES, labAuthority())
+            : new HostGroup(folder, HostGroup.Site.LOOPBACK);
+    cluster.<AutoCloseable>adopt(cluster.hosts::disconnect);
+    return cluster;
+  }
+
+  /** Prepares a cluster for replicas that are started by hand. Starts nothing. */
   public Cluster(Path folder) throws IOException {
     this.folder = DurableFile.createFolders(folder);
-
     if (Lab.isPresent()) {
-      String certificates = System.getenv("VMFT_CERTS");
-      if (certificates == null) {
-        throw VmftException.badInput(
-            "in tools/lab, expected its variable VMFT_CERTS; unset VMFT_LAB, too");
-      }
-      certifyHosts(Path.of(certificates).getParent());
+      certifyHosts(labAuthority());
     }
     Runtime.getRuntime().addShutdownHook(atExit);
+  }
+
+  private static Path labAuthority() {
+    String certificates = System.getenv("VMFT_CERTS");
+    if (certificates == null) {
+      throw VmftException.badInput(
+          "in tools/lab, expected its variable VMFT_CERTS; unset VMFT_LAB, too");
+    }
+    return Path.of(certificates).getParent();
   }
 
   private static void certifyHosts(Path certificates) throws IOException {
@@ -126,8 +146,13 @@ public final class Cluster implements AutoCloseable {
   /** The same for the arbiter alone. */
   public void startArbiter() throws IOException {
     for (int replica = 0; replica < ARBITER_REPLICAS; replica++) {
-      arbiter.add(startArbiter(replica));
+      arbiter.add(hasHosts() ? startHost(HostGroup.NAMES.get(replica)) : startArbiter(replica));
     }
+  }
+
+  /** The replicas run in {@code vmft up}, so a standby process would never be used. */
+  private VmftProcess startHost(String host) throws IOException {
+    return startOn(host, "host-" + host, folder, SMALL_JVM, List.of("host", "--no-standby"));
   }
 
   private VmftProcess startArbiter(int replica) throws IOException {
@@ -190,12 +215,21 @@ public final class Cluster implements AutoCloseable {
   VmftProcess startOn(
       String host, String name, Path logs, List<String> jvmOptions, List<String> arguments)
       throws IOException {
-    List<String> line = JavaCommand.of(jvmOptions, arguments);
-    line.addAll(List.of("--json", "--stop-with-stdin"));
+    List<String> all = Programs.concat(arguments, "--json", "--stop-with-stdin");
+    if (hasHosts() && !host.equals(Lab.WITNESS)) {
+      ProcessBuilder command = hosts.command(host, all, it -> JavaCommand.of(jvmOptions, it));
+      return adopt(VmftProcess.start(name, command, logs));
+    }
+    List<String> line = JavaCommand.of(jvmOptions, all);
     if (Lab.isPresent()) {
       line.addAll(0, Lab.on(host));
     }
     return adopt(VmftProcess.start(name, new ProcessBuilder(line), logs));
+  }
+
+  /** Whether {@code vmft host} is the arbiter; see {@link #ofHosts}. */
+  public boolean hasHosts() {
+    return hosts != null;
   }
 
   public Path folder() {

@@ -46,6 +46,7 @@ public final class HostGroup implements AutoCloseable {
   public static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private final Path folder;
+  private final Path authority;
   private final Site site;
   private final List<String> names;
   private final TlsSettings tls;
@@ -93,7 +94,14 @@ public final class HostGroup implements AutoCloseable {
   /** The same with other hosts, which a lab does not have. */
   public HostGroup(Path folder, Site site, List<String> names)
       throws IOException, InterruptedException {
+    this(folder, site, names, folder.resolve("certs"));
+  }
+
+  /** The same with the folder of a certificate authority that other processes already trust. */
+  HostGroup(Path folder, Site site, List<String> names, Path authority)
+      throws IOException, InterruptedException {
     this.names = names;
+    this.authority = authority.toAbsolutePath();
     powered.addAll(names);
     this.folder = DurableFile.createFolders(folder).toAbsolutePath();
     this.site = site;
@@ -124,7 +132,7 @@ public final class HostGroup implements AutoCloseable {
   private Path certify(String host) throws IOException {
     Path home = DurableFile.createFolders(home(host));
     if (site.isLab() || site == Site.LOOPBACK_WITH_TLS) {
-      Path issued = CertificateAuthority.in(folder.resolve("certs")).certify(List.of(host));
+      Path issued = CertificateAuthority.in(authority).certify(List.of(host));
       for (String file : List.of("ca.pem", "cert.pem", "key.pem")) {
         DurableFile.replace(
             home.resolve(file), Files.readAllBytes(issued.resolve(file)), DurableFile.PRIVATE);
@@ -180,6 +188,11 @@ public final class HostGroup implements AutoCloseable {
 
   /** A command of vmft on a host, or on {@link Lab#WITNESS}. */
   public ProcessBuilder command(String host, List<String> arguments) {
+    return command(host, arguments, release);
+  }
+
+  /** The same with its own way to make a command line. */
+  ProcessBuilder command(String host, List<String> arguments, UnaryOperator<List<String>> release) {
     List<String> line = new ArrayList<>(site.isLab() ? Lab.on(host) : List.of());
     if (site.isLab() && arguments.indexOf("host") == 0) {
       line.add(
@@ -477,6 +490,11 @@ public final class HostGroup implements AutoCloseable {
       return "primary";
     }
     return machine.backupHosts().contains(host) ? "backup" : "spare";
+  }
+
+  /** Replaces {@link #close} if the caller has started all processes. A lab keeps its power. */
+  void disconnect() {
+    registry.close();
   }
 
   @Override

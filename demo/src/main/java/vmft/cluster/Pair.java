@@ -9,14 +9,20 @@ import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.cli.JavaCommand;
 import vmft.core.DurableFile;
+import vmft.log.Invariants;
+import vmft.machine.MachineConfig;
 import vmft.protocol.ReplicaState;
 import vmft.replica.ReplicaStatus;
 
 /**
  * A protected machine: a primary and a backup process. Each keeps its name when it takes over or is
  * replaced. Confined to one thread.
+ *
+ * <p>On a cluster {@linkplain Cluster#ofHosts of hosts}, each process is {@code vmft up} in the
+ * foreground. Otherwise they are {@code vmft primary} and {@code vmft backup}.
  */
 public final class Pair implements AutoCloseable {
+  private static final String NAME = "demo";
 
   private final Cluster cluster;
   private final Path folder;
@@ -52,7 +58,8 @@ public final class Pair implements AutoCloseable {
 
   /**
    * Starts the backup, and returns when it and the cluster's services wait for a primary. That one
-   * starts last, when the processors are idle: a starved replica looks dead.
+   * starts last, when the processors are idle: a starved replica looks dead. On hosts the backup
+   * follows the primary instead, because the first {@code up} runs the machine.
    *
    * @param folder for everything the pair writes
    */
@@ -61,6 +68,11 @@ public final class Pair implements AutoCloseable {
     this.cluster = cluster;
     this.folder = DurableFile.createFolders(folder);
     this.settings = settings;
+    if (cluster.hasHosts()) {
+      Invariants.check(!settings.cuttable(), "no relay fits between hosts: settings=%s", settings);
+      cluster.awaitServices();
+      return;
+    }
     backup = start("backup", List.of("backup"), cluster.switchAddress(), settings.options());
     cluster.awaitServices();
     backup.awaitReady(Cluster.START_TIMEOUT);
@@ -87,6 +99,10 @@ public final class Pair implements AutoCloseable {
     }
     primary = start("primary", List.of("primary", "--backup=" + peer), network, options);
     primary.awaitReady(Cluster.START_TIMEOUT);
+    if (cluster.hasHosts()) {
+      backup = start("backup", List.of(), network, settings.options());
+      backup.awaitReady(Cluster.START_TIMEOUT);
+    }
     if (primary
         .await(event -> event.facts().to() == ReplicaState.PRIMARY, Cluster.START_TIMEOUT)
         .isEmpty()) {
@@ -113,15 +129,25 @@ public final class Pair implements AutoCloseable {
     replacement.awaitReady(Cluster.START_TIMEOUT);
   }
 
-  /** A replica's name says whose place it has. */
+  /**
+   * Starts a replica. Its name says whose place it has.
+   *
+   * @param byHand the command for a cluster without hosts; on hosts, {@code up} finds its own role
+   */
   private VmftProcess start(
-      String name, List<String> command, HostAndPort network, List<String> options)
+      String name, List<String> byHand, HostAndPort network, List<String> options)
       throws IOException {
     boolean first = name.startsWith("primary");
-    List<String> arguments = new ArrayList<>(command);
+    List<String> arguments = new ArrayList<>();
+    if (cluster.hasHosts()) {
+      // With --mac, packet captures show the same address for the machine in every run.
+      arguments.addAll(List.of("up", "--name=" + NAME, "--mac=" + MachineConfig.DEFAULT_MAC));
+    } else {
+      arguments.addAll(byHand);
+      arguments.add("--listen=" + (first ? primaryAddress : backupAddress));
+      arguments.add("--tas=" + cluster.arbiterGroup());
+    }
     arguments.add(settings.guest());
-    arguments.add("--listen=" + (first ? primaryAddress : backupAddress));
-    arguments.add("--tas=" + cluster.arbiterGroup());
     arguments.add("--console=" + console(name));
     arguments.add("--console-listen=" + (first ? primaryConsole : backupConsole));
     if (!options.contains("--bridge")) {

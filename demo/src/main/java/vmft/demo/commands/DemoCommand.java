@@ -44,6 +44,9 @@ import vmft.protocol.Roster;
     },
     footer = {
       "",
+      "Three hosts run '${vmft} host', and two of them '${vmft} up'. A replica that has halted joins"
+          + " again. Only --partition starts 'primary' and 'backup' instead.",
+      "",
       "The proof uses only what is visible from outside: the answers that clients received, and the"
           + " packets that the switch captured. Ctrl-C ends all processes."
     })

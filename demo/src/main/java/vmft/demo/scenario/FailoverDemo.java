@@ -123,11 +123,18 @@ public abstract class FailoverDemo extends Demo {
     return choice.failures > 0;
   }
 
+  /**
+   * Prepares the hosts of a run. A partition needs replicas that are started by hand: hosts connect
+   * theirs directly, so no relay could cut the link.
+   */
+  private Cluster newCluster(Path folder) throws IOException, InterruptedException {
+    return choice.partition ? new Cluster(folder) : Cluster.ofHosts(folder);
+  }
+
   /** Starts the machine of a run. */
   protected final Pair protect(Run run, String guest, List<String> options)
       throws IOException, InterruptedException {
-    boolean cuttable = choice.fault() == Fault.PARTITION;
-    Pair.Settings settings = new Pair.Settings(guest, cuttable, isTraced(), options);
+    Pair.Settings settings = new Pair.Settings(guest, choice.partition, isTraced(), options);
     pair = new Pair(run.cluster, run.cluster.folder(), settings).protect();
     run.screen.announceProtection("primary and backup are in step");
     return pair;
@@ -141,7 +148,7 @@ public abstract class FailoverDemo extends Demo {
   @Override
   protected Result run() throws IOException, InterruptedException {
     if (failsAgain()) {
-      try (Cluster cluster = new Cluster(folder);
+      try (Cluster cluster = newCluster(folder);
           Workload workload = connect(new Run(cluster, seed, screen))) {
         return new RepeatedFailover(pair, workload, Duration.ZERO).run(choice.failures, screen);
       }
@@ -164,7 +171,7 @@ public abstract class FailoverDemo extends Demo {
 
   private Scenario.Result runOnce(Path folder, long seed, Screen screen)
       throws IOException, InterruptedException {
-    try (Cluster cluster = new Cluster(folder);
+    try (Cluster cluster = newCluster(folder);
         Workload workload = connect(new Run(cluster, seed, screen))) {
       return Scenario.run(
           choice.fault(), pair, workload, Scenario.Timing.of(seconds, seed), screen);

@@ -31,6 +31,10 @@ public final class Incident {
   private VmftProcess survivor;
   private VmftProcess loser;
   private long thawedAtMicros;
+
+  /** Whether the loser's process exits when it halts. {@code vmft up} joins again instead. */
+  private boolean loserExits;
+
   private final List<Step> steps = new ArrayList<>();
 
   /**
@@ -59,6 +63,7 @@ public final class Incident {
   public static Incident cause(Fault fault, Pair pair, Workload workload)
       throws IOException, InterruptedException {
     Incident incident = new Incident(fault);
+    incident.loserExits = !pair.cluster().hasHosts();
     fault.strike(pair);
     workload.afterFault(fault);
     incident.survivor = awaitSurvivor(pair);
@@ -105,11 +110,20 @@ public final class Incident {
   }
 
   void awaitLoserHalted() throws InterruptedException {
-    if (!fault.kills() && loser.awaitExit(TAKEOVER_TIMEOUT).isEmpty()) {
+    if (fault.kills()) {
+      return;
+    }
+    if (loserExits
+        ? loser.awaitExit(TAKEOVER_TIMEOUT).isEmpty()
+        : loser.await(Milestone.Kind.HALTED, TAKEOVER_TIMEOUT).isEmpty()) {
       throw new ClusterException(
           "the %s lost but did not halt within %d s; its last event: %s"
               .formatted(loser.name(), TAKEOVER_TIMEOUT.toSeconds(), lastNews(loser)));
     }
+  }
+
+  boolean loserExits() {
+    return loserExits;
   }
 
   public Fault fault() {
@@ -177,7 +191,9 @@ public final class Incident {
     List<Step> all = new ArrayList<>(steps);
     for (VmftProcess replica : List.of(survivor, loser)) {
       for (Event event : replica.events()) {
-        event.step().ifPresent(what -> all.add(step(event.atMicros(), replica.name(), what)));
+        if (!event.is(Milestone.Kind.PROTECTED)) { // a join is no step of the failover
+          event.step().ifPresent(what -> all.add(step(event.atMicros(), replica.name(), what)));
+        }
       }
     }
     all.sort(Comparator.comparingDouble(Step::millis));

@@ -93,7 +93,7 @@ public final class LiveView {
             rate,
             workload.unit(),
             isProtected
-                ? lag(pair.primary().status().orElseThrow())
+                ? lag(pair.live().status().orElseThrow())
                 : "primary " + state(pair.primary()) + ", backup " + state(pair.backup()),
             workload.status());
     return line.substring(0, Math.min(line.length(), Screen.STATUS_WIDTH))
@@ -113,8 +113,11 @@ public final class LiveView {
     if (replica.isFrozen()) {
       return "frozen";
     }
+    if (replica.first(Milestone.Kind.HALTED).isPresent()) {
+      return "halted";
+    }
     if (!replica.isAlive()) {
-      return replica.first(Milestone.Kind.HALTED).isPresent() ? "halted" : "dead";
+      return "dead";
     }
     return replica.first(Milestone.Kind.LIVE).isPresent() ? "live" : "running";
   }

@@ -113,9 +113,10 @@ public final class Proof {
     OptionalInt exit = incident.loser().exitCode();
     Optional<Event> halt = incident.loser().first(Milestone.Kind.HALTED);
     check(
-        exit.equals(OptionalInt.of(LiveView.LOST)) && halt.isPresent(),
+        halt.isPresent() && (!incident.loserExits() || exit.equals(OptionalInt.of(LiveView.LOST))),
         "the " + incident.loser().name() + " halted itself and said why",
-        halt.map(Event::detail).orElse("no reason given") + "; " + describe(exit));
+        halt.map(Event::detail).orElse("no reason given")
+            + (incident.loserExits() ? "; " + describe(exit) : ""));
   }
 
   private static String fenced(SwitchCapture capture) {
