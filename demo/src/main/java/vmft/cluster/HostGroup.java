@@ -132,7 +132,10 @@ public final class HostGroup implements AutoCloseable {
   private Path certify(String host) throws IOException {
     Path home = DurableFile.createFolders(home(host));
     if (site.isLab() || site == Site.LOOPBACK_WITH_TLS) {
-      Path issued = CertificateAuthority.in(authority).certify(List.of(host));
+      Path issued = authority.resolve(host);
+      if (!Files.exists(issued)) {
+        issued = CertificateAuthority.in(authority).certify(List.of(host));
+      }
       for (String file : List.of("ca.pem", "cert.pem", "key.pem")) {
         DurableFile.replace(
             home.resolve(file), Files.readAllBytes(issued.resolve(file)), DurableFile.PRIVATE);
