@@ -61,7 +61,8 @@ test_end_to_end() {
   if (("$(id -u)" == 0)) && allows_namespaces && command -v pasta >/dev/null; then
     find_jdk || true # run_suite reports a missing one
     export TEST_JAVA_HOME=${JAVA_HOME-}
-    options=(-DreuseForks=false -Djvm="$VMFT_HOME/tools/isolated/bin/java")
+    # In this order, the longest class of each module starts early enough that the other classes run beside it.
+    options=(-DreuseForks=false -Dsurefire.runOrder=reversealphabetical -Djvm="$VMFT_HOME/tools/isolated/bin/java")
   fi
   run_suite end-to-end -Dgroups=end-to-end -Dtest.without=campaign "${options[@]}" \
     -Dsurefire.includes="$(classes_tagged end-to-end)" verify "$@"

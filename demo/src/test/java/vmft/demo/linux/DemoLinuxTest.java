@@ -6,9 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import vmft.cli.Main;
 import vmft.machine.Architecture;
 import vmft.setup.Engine;
@@ -22,9 +21,18 @@ class DemoLinuxTest {
 
   @TempDir private Path folder;
 
-  @ParameterizedTest
-  @EnumSource
-  void connectionCounterShellAndClockSurviveTheirHost(Architecture architecture) {
+  @Test
+  void connectionCounterShellAndClockSurviveTheirHost() {
+    runDemo(Architecture.AMD64);
+  }
+
+  @Test
+  @Tag("campaign")
+  void theySurviveOnRiscv64Too() {
+    runDemo(Architecture.RISCV64);
+  }
+
+  private void runDemo(Architecture architecture) {
     assumeTrue(Engine.obstacleTo(architecture).isEmpty(), "this host cannot run the machine");
     assumeTrue(
         Stream.of("linux", "linux-redis-server")
