@@ -29,7 +29,7 @@ class ClonedHostTest {
   @Test
   void cloneStartsNothingUntilItReplacesItsHost() throws Exception {
     try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK_WITH_TLS)) {
-      hosts.startAll();
+      hosts.startAll("--no-standby");
       hosts.up("a", List.of("kv", "--durable"));
       hosts.type("b", "unprotect", "kv");
       MachineRecord before =

@@ -47,7 +47,7 @@ class DamagedVolumeTest {
     try (HostGroup group = new HostGroup(folder, HostGroup.Site.LOOPBACK)) {
       // A spare would race a returning host, for which others wait only if the volume is large.
       group.configure("c", List.of("--witness"));
-      hosts = group.startAll("--on-event=echo $VMFT_EVENT $VMFT_TEXT >>" + events);
+      hosts = group.startAll("--no-standby", "--on-event=echo $VMFT_EVENT $VMFT_TEXT >>" + events);
       hosts.up("a", List.of("bank", "--volume=/data:80M", "--volume-from=" + image));
 
       guestNeverReadsWhatThePrimarysDiskHasDamaged();

@@ -27,6 +27,9 @@ final class Computer implements AutoCloseable {
 
   private static final long POLL_MILLIS = 50;
 
+  /** The pause between two commands that ask the same. Each takes a core for a while. */
+  private static final long COMMAND_POLL_MILLIS = 1000;
+
   private final Path folder;
   private final Path certs;
   private final List<Process> started = new ArrayList<>();
@@ -65,7 +68,7 @@ final class Computer implements AutoCloseable {
   static void startHosts(List<Computer> hosts) throws IOException, InterruptedException {
     List<Command> services = new ArrayList<>();
     for (Computer host : hosts) {
-      services.add(host.start("host --json --silence-limit 5000"));
+      services.add(host.start("host --json --silence-limit 5000 --no-standby"));
     }
     for (Command service : services) {
       service.awaitOutput("\"READY\"");
@@ -144,6 +147,7 @@ final class Computer implements AutoCloseable {
         }
       }
       assertThat(System.nanoTime()).as(status).isLessThan(deadline);
+      TimeUnit.MILLISECONDS.sleep(COMMAND_POLL_MILLIS);
     }
   }
 

@@ -37,7 +37,7 @@ enum Release {
   final String version;
 
   /** What {@code tools/release} builds. A release cannot name its own commit, only its version. */
-  private final String commit;
+  final String commit;
 
   /** A report that follows the kept snapshot. */
   private final String keptReport;

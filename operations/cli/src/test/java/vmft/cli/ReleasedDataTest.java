@@ -3,10 +3,13 @@ package vmft.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,9 +22,14 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import picocli.CommandLine;
 import vmft.json.Json;
+import vmft.playback.OtherRelease;
+import vmft.trace.TraceReader;
 
 /** What earlier releases have written stays usable. {@link Release} has the files. */
 @Tag("end-to-end")
@@ -29,28 +37,64 @@ import vmft.json.Json;
 class ReleasedDataTest {
   @TempDir private static Path scratch;
 
+  /** The traces of releases whose machines differ from today's, with the harts of each. */
+  static Stream<Arguments> earlierTraces() {
+    Stream<Arguments> first =
+        Stream.of(
+                "clock",
+                "torture-short",
+                "privileged-atomics",
+                "privileged-float",
+                "privileged-traps")
+            .map(guest -> arguments(Release.A8F80D7, guest, 1));
+    Stream<Arguments> later =
+        Stream.of(
+            arguments(Release.DE3C8AB0, "clock", 1),
+            arguments(Release.DE3C8AB0, "harts-short", 4),
+            arguments(Release.V8AE2B1E2, "clock", 1),
+            arguments(Release.V8AE2B1E2, "harts-short", 4),
+            arguments(Release.V8AE2B1E2, "privileged-paging", 1),
+            arguments(Release.D59513D0, "clock", 1),
+            arguments(Release.D59513D0, "harts-short", 4),
+            arguments(Release.D59513D0, "privileged-paging", 1));
+    return Stream.concat(first, later);
+  }
+
+  private static Path trace(Release release, String guest, int harts) throws Exception {
+    return harts == 1
+        ? release.trace(scratch, guest)
+        : release.trace(scratch, guest, "--smp", "" + harts);
+  }
+
+  /**
+   * This needs no build of the release. {@link #traceReplaysFromItsCheckpoint} hands a trace over.
+   */
   @ParameterizedTest
-  @CsvSource({
-    "A8F80D7, clock",
-    "A8F80D7, torture-short",
-    "A8F80D7, privileged-atomics",
-    "A8F80D7, privileged-float",
-    "A8F80D7, privileged-traps",
-    "DE3C8AB0, clock",
-    "V8AE2B1E2, clock",
-    "V8AE2B1E2, privileged-paging",
-    "D59513D0, clock",
-    "D59513D0, privileged-paging"
-  })
-  void tracesReplayOnTheReleaseThatRecordedThem(Release release, String guest) throws Exception {
-    assertThat(replay(release.trace(scratch, guest)).get("count").asLong()).isPositive();
+  @MethodSource("earlierTraces")
+  void tracesAreReadToTheirEndAndNameTheirRelease(Release release, String guest, int harts)
+      throws Exception {
+    Path trace = trace(release, guest, harts);
+    try (TraceReader reader = TraceReader.open(trace)) {
+      assertThat(new OtherRelease(trace, reader.header()).release()).contains(release.commit);
+    }
+    StringWriter out = new StringWriter();
+    CommandLine dump =
+        Main.commandLineFor("trace").setOut(new PrintWriter(out)).setErr(new PrintWriter(out));
+
+    assertThat(dump.execute("trace", "stats", trace.toString(), "--json")).as("%s", out).isZero();
+    JsonNode stats = Json.read(out.toString(), JsonNode.class).orElseThrow();
+    assertThat(stats.get("ending").asText()).isEqualTo("complete");
+    assertThat(stats.at("/all/entries").asLong()).isPositive();
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"DE3C8AB0", "V8AE2B1E2", "D59513D0"})
-  void traceOfFourHartsReplays(Release release) throws Exception {
-    Path trace = release.trace(scratch, "harts-short", "--smp", "4");
-    assertThat(replay(trace).get("endedInOrder").asBoolean()).isTrue();
+  @MethodSource("earlierTraces")
+  @Tag("campaign")
+  void tracesReplayOnTheReleaseThatRecordedThem(Release release, String guest, int harts)
+      throws Exception {
+    JsonNode result = replay(trace(release, guest, harts));
+    assertThat(result.get("count").asLong()).isPositive();
+    assertThat(harts == 1 || result.get("endedInOrder").asBoolean()).isTrue();
   }
 
   /** Their boards and engines are today's. A home without {@code tools/release} has no other. */

@@ -43,6 +43,7 @@ class ReleasedFoldersTest {
   @TempDir private Path folder;
   private final List<Computer> computers = new ArrayList<>();
   private final Map<Computer, Computer.Command> services = new HashMap<>();
+  private String hostOptions = "";
 
   /** The releases before the last one that have detached machines. */
   static Set<Release> earlier() {
@@ -119,6 +120,7 @@ class ReleasedFoldersTest {
   /** The guest {@code echo} numbers its lines, which shows whether it has kept its memory. */
   private void continueMachines(Release release) throws Exception {
     Path image = randomImage();
+    hostOptions = release == Release.LAST ? " --no-standby" : "";
     createHosts(release);
     Computer a = computers.get(0);
     Computer c = computers.get(2);
@@ -274,7 +276,7 @@ class ReleasedFoldersTest {
 
   /** A long silence limit, because a takeover on a busy computer would move the machines. */
   private Computer.Command startHost(Computer host) throws IOException {
-    services.put(host, host.start("host --json --silence-limit 5000"));
+    services.put(host, host.start("host --json --silence-limit 5000" + hostOptions));
     return services.get(host);
   }
 
