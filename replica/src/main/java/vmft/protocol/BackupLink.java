@@ -575,7 +575,12 @@ final class BackupLink {
 
   /** See {@link Lateness#onTurn}. */
   void judgePace(long now, boolean guestIsSlowed, LogPosition ownStoreEnd) {
-    lateness.onTurn(now, roundTrip, guestIsSlowed && !isCloseBehind(now), ownStoreEnd);
+    lateness.onTurn(
+        now,
+        roundTrip,
+        guestIsSlowed && !isCloseBehind(now),
+        ownStoreEnd,
+        patience.longestSilence(now));
   }
 
   void onGuestRan() {

@@ -11,6 +11,9 @@ import vmft.log.LogPosition;
  * <p>A backup is late while an output has waited 200 ms for it beyond the round trip, while its
  * heartbeat is 100 ms overdue, or while its lag takes half of the guest's CPU. It is slow if 15 of
  * the last 20 counted seconds were bad.
+ *
+ * <p>It is also slow after a repeated outage, as of a link that flaps. The first outage has raised
+ * the limit for silence, so clients would sit through each further one.
  */
 final class Lateness {
   /** A healthy host is no later with a heartbeat or a turn. */
@@ -26,6 +29,12 @@ final class Lateness {
   /** More than a new process needs to warm up. */
   private static final int SLOW_SECONDS = 15;
 
+  /** The shortest silence that counts as an outage. */
+  private static final long OUTAGE = TimeUnit.SECONDS.toNanos(2);
+
+  /** How long a backup counts as slow after a repeated outage. */
+  private static final long OUTAGE_MEMORY = TimeUnit.MINUTES.toNanos(5);
+
   private final long longestGap;
 
   /** One bit for each counted second, the newest one lowest; set if it was bad. */
@@ -38,6 +47,12 @@ final class Lateness {
   private boolean stoodStill;
   private long heardAt;
 
+  /** The length of the present silence, without the time in which the primary stood still. */
+  private long silentFor;
+
+  /** The time at which the last repeated outage is forgotten. */
+  private long distrustedUntil;
+
   /** The entry of one output that waits for the backup; null if none is timed. */
   private LogPosition timed;
 
@@ -49,9 +64,11 @@ final class Lateness {
     secondBegan = now;
     lastTurn = now;
     heardAt = now;
+    distrustedUntil = now;
   }
 
   void onHeard(long now) {
+    silentFor = 0;
     heardAt = now;
   }
 
@@ -72,8 +89,14 @@ final class Lateness {
   /**
    * @param slowsGuest whether the guest loses much of its CPU to this backup's lag
    * @param ownStoreEnd an output that waits for the primary's store is not the backup's fault
+   * @param earlierSilence the longest one that this replica remembers of any partner
    */
-  void onTurn(long now, long roundTrip, boolean slowsGuest, LogPosition ownStoreEnd) {
+  void onTurn(
+      long now, long roundTrip, boolean slowsGuest, LogPosition ownStoreEnd, long earlierSilence) {
+    silentFor += Math.min(now - lastTurn, longestGap);
+    if (silentFor >= OUTAGE && earlierSilence >= OUTAGE) {
+      distrustedUntil = now + OUTAGE_MEMORY;
+    }
     if (timed == null || timed.isAtLeast(ownStoreEnd)) {
       timedSince = now;
     }
@@ -94,6 +117,9 @@ final class Lateness {
   }
 
   Roster.Pace pace() {
+    if (lastTurn - distrustedUntil < 0) {
+      return Roster.Pace.SLOW;
+    }
     if (counted >= RECENT_SECONDS && badOfLast(RECENT_SECONDS) <= 1) {
       return Roster.Pace.PROMPT;
     }

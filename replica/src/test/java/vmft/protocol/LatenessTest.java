@@ -15,6 +15,7 @@ class LatenessTest {
 
   private final Lateness lateness = new Lateness(125 * MS, 0);
   private long millis;
+  private long earlierSilence;
 
   private Roster.Pace after(int seconds, int primaryRuns, int backupRuns, LogPosition stored) {
     for (long end = millis + seconds * 1000L; millis < end; millis += 25) {
@@ -22,7 +23,7 @@ class LatenessTest {
         lateness.onHeard(millis * MS);
       }
       if ((millis + 100) % ALWAYS < primaryRuns) {
-        lateness.onTurn(millis * MS, 0, false, stored);
+        lateness.onTurn(millis * MS, 0, false, stored, earlierSilence);
       }
     }
     return lateness.pace();
@@ -34,6 +35,26 @@ class LatenessTest {
     assertThat(after(3, ALWAYS, ALWAYS, NO_STORE)).isEqualTo(Roster.Pace.PROMPT);
     assertThat(after(10, ALWAYS, STARVED, NO_STORE)).isEqualTo(Roster.Pace.UNCLEAR);
     assertThat(after(6, ALWAYS, STARVED, NO_STORE)).isEqualTo(Roster.Pace.SLOW);
+    assertThat(after(6, ALWAYS, ALWAYS, NO_STORE)).isEqualTo(Roster.Pace.PROMPT);
+  }
+
+  @Test
+  void secondOutageMakesABackupSlowForMinutes() {
+    after(4, ALWAYS, 0, NO_STORE);
+    assertThat(after(8, ALWAYS, ALWAYS, NO_STORE)).isEqualTo(Roster.Pace.PROMPT);
+    earlierSilence = 4000 * MS;
+
+    assertThat(after(1, ALWAYS, 0, NO_STORE)).isNotEqualTo(Roster.Pace.SLOW);
+    assertThat(after(3, ALWAYS, 0, NO_STORE)).isEqualTo(Roster.Pace.SLOW);
+    assertThat(after(240, ALWAYS, ALWAYS, NO_STORE)).isEqualTo(Roster.Pace.SLOW);
+    assertThat(after(65, ALWAYS, ALWAYS, NO_STORE)).isEqualTo(Roster.Pace.PROMPT);
+  }
+
+  @Test
+  void frozenPrimaryCountsNoOutageAgainstItsBackup() {
+    earlierSilence = 4000 * MS;
+    after(6, 0, 0, NO_STORE);
+    lateness.onTurn(millis * MS, 0, false, NO_STORE, earlierSilence);
     assertThat(after(6, ALWAYS, ALWAYS, NO_STORE)).isEqualTo(Roster.Pace.PROMPT);
   }
 
