@@ -158,8 +158,8 @@ final class CommandProcess extends Task implements MachineCommand.Inputs, Servic
     SimReplica replica =
         world.replicaAt(node, address, folder.location()).orElseThrow(() -> world.silence);
     if (hasGuestOf(next)) {
-      replica.hasDelivery = true;
       replica.process.folder.addGuest(next);
+      replica.process.folder.life(next).replacedGuest = Folder.guestOf(replica.blueprint);
     }
   }
 

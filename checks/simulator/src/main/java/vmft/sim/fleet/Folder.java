@@ -114,6 +114,9 @@ final class Folder implements MachineFiles {
     final Map<String, Saved> saved = new LinkedHashMap<>();
     final Set<String> guests = new HashSet<>();
 
+    /** The guest that ran when the next one arrived; null if none has arrived. */
+    String replacedGuest;
+
     /** Written, but not committed; null if there is none. */
     Saved unfinished;
 
@@ -128,6 +131,7 @@ final class Folder implements MachineFiles {
       stores.forEach((id, it) -> copy.stores.put(id, new Stored(it.files().copy(), it.run())));
       copy.saved.putAll(saved);
       copy.guests.addAll(guests);
+      copy.replacedGuest = replacedGuest;
       copy.blueprint = blueprint;
       copy.recordedTerm = recordedTerm;
       return copy;

@@ -77,9 +77,6 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   private Clearance clearance = Clearance.NONE;
   private final Promise<ReplicaEnd> ended = new Promise<>();
 
-  /** Whether an up has given it the next guest. */
-  boolean hasDelivery;
-
   SimReplica(ReplicaProcess process, ReplicaLifecycle lifecycle) {
     this.process = process;
     this.lifecycle = lifecycle;
@@ -294,8 +291,10 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   @Override
   public final void pruneGuests() {
-    if (!hasDelivery) {
-      process.folder.life(blueprint).guests.retainAll(Set.of(Folder.guestOf(blueprint)));
+    Folder.Life life = process.folder.life(blueprint);
+    if (!Folder.guestOf(blueprint).equals(life.replacedGuest)) {
+      life.guests.retainAll(Set.of(Folder.guestOf(blueprint)));
+      life.replacedGuest = null;
     }
   }
 
@@ -396,7 +395,10 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
     long bootNanos = Duration.ofSeconds(decidedAt % 31).toNanos();
     return world.givesHeadStart && blueprint.hasServices() && world.now() >= decidedAt + bootNanos
         ? new ServicesReport(
-            0, 0, 0, List.of(new ServicesReport.Service(ServicesReport.ONLY, "running", "")))
+            0,
+            0,
+            0,
+            List.of(new ServicesReport.Service(ServicesReport.ONLY, "running", "")))
         : null;
   }
 

@@ -108,6 +108,17 @@ class FleetSimulationTest {
   }
 
   @Test
+  void deliveredGuestOutlivesTheReplicaThatHasReceivedIt() {
+    assertPassesThrough(
+        280122364,
+        Focus.FLEET,
+        "command@b Copying the new guest to c",
+        "shop@c SAVED",
+        "shop@c .* is POWERED_OFF",
+        "shop@c .* is UNPROTECTED");
+  }
+
+  @Test
   void upThatWasSentToTheHostWithTheGuestGivesABackupWhenRepeated() {
     assertPassesThrough(
         7147487,

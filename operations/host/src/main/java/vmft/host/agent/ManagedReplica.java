@@ -31,6 +31,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Obstacle;
 import vmft.host.records.Reach;
+import vmft.host.records.Setting;
 import vmft.log.LogEntry;
 import vmft.net.netty.GatewayClient;
 import vmft.packet.CableFault;
@@ -349,7 +350,9 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   @Override
   public void started(RunningReplica replica, Surroundings with) {
     store.ifPresent(it -> it.reportTo(replica));
-    Delivery.Receiver receiver = new Delivery.Receiver(folder.guest(blueprint), tls, deliveries);
+    Delivery.Receiver receiver =
+        new Delivery.Receiver(
+            folder.guest(blueprint), blueprint.settings().get(Setting.GUEST), tls, deliveries);
     with.control().onStock(receiver);
     with.control().onLook(() -> loop.after(Duration.ZERO, lifecycle::onNews));
     replica.onChange(() -> loop.after(Duration.ZERO, lifecycle::onChange));

@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ import vmft.channel.netty.Inquiry;
 import vmft.channel.netty.LogChannel;
 import vmft.channel.netty.Responder;
 import vmft.control.ReplicaRequest;
+import vmft.core.DurableFile;
 import vmft.core.MachineId;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
@@ -90,14 +92,26 @@ public final class Delivery {
    */
   public static final class Receiver implements Responder {
     private final Path folder;
+    private final String guest;
+
+    /**
+     * The file that says that the next guest has begun to arrive. It names the guest that ran then.
+     * It is on the disk because another replica may run here before the machine boots again.
+     */
+    private final Path replaced;
+
     private final GuestCache shelf;
     private final TlsSettings tls;
     private final ExecutorService threads;
     private final Map<Parcel, Future<Path>> fetches = new HashMap<>();
-    private boolean hasOrders;
 
-    public Receiver(Path folder, TlsSettings tls, ExecutorService threads) {
+    /**
+     * @param guest the digest of the guest that the replica runs
+     */
+    public Receiver(Path folder, String guest, TlsSettings tls, ExecutorService threads) {
       this.folder = folder;
+      this.guest = guest;
+      this.replaced = folder.resolveSibling("replaced-guest");
       this.shelf = new GuestCache(folder, Long.MAX_VALUE);
       this.tls = tls;
       this.threads = threads;
@@ -108,14 +122,22 @@ public final class Delivery {
      * guest. That guest's replica deletes them then.
      */
     public synchronized void keepOnly(Set<Path> used) throws IOException {
-      if (!hasOrders) {
+      if (!awaitsNext()) {
         new GuestCache(folder, 0).prune(used);
+        Files.deleteIfExists(replaced);
       }
+    }
+
+    private boolean awaitsNext() throws IOException {
+      return Files.exists(replaced)
+          && Arrays.equals(Files.readAllBytes(replaced), guest.getBytes(UTF_8));
     }
 
     @Override
     public synchronized InputStream to(String order) throws IOException {
-      hasOrders = true;
+      if (!awaitsNext()) {
+        DurableFile.replace(replaced, guest.getBytes(UTF_8));
+      }
       Parcel parcel =
           Json.read(order, Parcel.class)
               .filter(
