@@ -19,6 +19,31 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Clients of {{ $labels.machine }} wait; ./vmft status says why"
+      - alert: VmftGuestDied
+        expr: max by (machine) (increase(vmft_guest_deaths_total[15m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The guest of {{ $labels.machine }} has died; ./vmft status says when and why"
+      - alert: VmftServiceDown
+        expr: min by (machine) (vmft_services_down) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A service of {{ $labels.machine }} is down, or its guest is silent; ./vmft status says which"
+      - alert: VmftServiceRestarts
+        expr: max by (machine, service) (increase(vmft_service_restarts_total[15m])) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "The service {{ $labels.service }} of {{ $labels.machine }} keeps restarting; ./vmft logs says why"
+      - alert: VmftVolumeFills
+        expr: >-
+          max by (machine) (vmft_volume_free_bytes / vmft_volume_size_bytes) < 0.1
+          or max by (machine) (predict_linear(vmft_volume_free_bytes[1h], 4 * 3600)) < 0
+          and max by (machine) (vmft_volume_free_bytes / vmft_volume_size_bytes) < 0.4
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The volume of {{ $labels.machine }} fills up; repeat ./vmft up with a larger --volume"
       - alert: VmftRepairs
         expr: max by (host) (increase(vmft_repairs_total[1h])) > 0
         labels: {severity: warning}

@@ -46,6 +46,7 @@ why() {
     mariadb | etcdctl | pika | pymongo | curl) echo "$1: a client of the examples" ;;
     musl-gcc) echo "musl's compiler: builds the static program of the examples" ;;
     npm) echo "npm: fetches Node-RED for its example" ;;
+    promtool) echo "promtool: tests the alert rules for Prometheus" ;;
     buildah) echo "Buildah: builds container images in tests" ;;
     dtc) echo "device tree compiler: checks the device trees that vmft generates" ;;
     shellcheck) echo "ShellCheck: checks the shell scripts" ;;
@@ -78,6 +79,7 @@ packages_of() {
     systemd-nspawn) echo systemd-container ;;
     # Chromium depends on some session bus. apt's own choice would bring the system bus, which is a service.
     chromedriver) echo chromium-driver && { command -v dbus-daemon >/dev/null || echo dbus-x11; } ;;
+    promtool) echo prometheus ;;
     sqfstar) echo squashfs-tools ;;
     amqp-consume) echo amqp-tools ;;
     mosquitto_sub) echo mosquitto-clients ;;

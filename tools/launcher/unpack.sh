@@ -11,7 +11,7 @@ brings_service() {
 # unpacked_programs NEED: patterns for its programs, relative to the root of the packages.
 unpacked_programs() {
   case $1 in
-    docker-registry | systemd-nspawn) echo "usr/bin/$1" ;;
+    docker-registry | promtool | systemd-nspawn) echo "usr/bin/$1" ;;
     postgresql) echo 'usr/lib/postgresql/*/bin/*' ;;
     e2fsprogs) echo 'sbin/* usr/sbin/*' ;;
   esac

@@ -37,6 +37,7 @@ static struct action *act(const struct turn *turn, enum action_kind kind, int nu
 
 static void finish(const struct turn *turn) {
   turn->service->phase = OVER;
+  turn->service->leaves = STAYS;
   TELL(turn, "%s", turn->service->ending[0] ? turn->service->ending : "stopped");
 }
 
@@ -98,10 +99,40 @@ static void on_launched(const struct turn *turn) {
 
 // --- Running ---
 
+static bool may_restart_again(const struct turn *turn) {
+  return turn->settings->max_restarts == 0 || turn->service->restarts < turn->settings->max_restarts;
+}
+
+// A new container cannot mend a failed volume.
+static bool heals(const struct turn *turn) {
+  enum heal heal = turn->settings->heal;
+  if (turn->machine->stopping || turn->machine->volume_failed || !may_restart_again(turn)) return false;
+  return heal == HEAL_ALWAYS || (heal == HEAL_ONCE_HEALTHY && turn->service->has_been_healthy && !turn->machine->once);
+}
+
 static void on_checked(const struct turn *turn, bool passed) {
-  if (turn->service->phase != RUNNING || !judge_check(&turn->service->health, turn->settings, passed, turn->now)) return;
-  if (turn->service->health.verdict == HEALTHY) TELL(turn, "is healthy");
-  else TELL(turn, "is unhealthy: %s", describe_failures(&turn->service->health, turn->settings));
+  struct service *service = turn->service;
+  if (service->phase != RUNNING || service->leaves || !judge_check(&service->health, turn->settings, passed, turn->now)) return;
+  if (service->health.verdict == HEALTHY) {
+    service->has_been_healthy = true;
+    TELL(turn, "is healthy");
+    return;
+  }
+  if (heals(turn)) service->leaves = TO_HEAL;
+  TELL(turn, "is unhealthy: %s%s", describe_failures(&service->health, turn->settings), service->leaves ? "; stopping it" : "");
+}
+
+// Lets a service begin as at the boot.
+static void start_over(struct service *service) {
+  *service = (struct service){.phase = WAITING, .has_been_healthy = service->has_been_healthy};
+}
+
+static void on_restart(const struct turn *turn) {
+  struct service *service = turn->service;
+  if (turn->machine->stopping || service->phase == UNPREPARED) return;
+  TELL(turn, "restarts, as an operator has asked");
+  if (service->phase == RUNNING || service->phase == LAUNCHING) service->leaves = BY_ORDER;
+  else start_over(service);
 }
 
 static void watch_health(const struct turn *turn) {
@@ -114,11 +145,11 @@ static void watch_health(const struct turn *turn) {
 
 static bool restarts(const struct turn *turn) {
   bool failed = turn->service->status != 0;
-  long most = turn->settings->max_restarts;
   if (turn->machine->stopping) return false;
+  if (turn->service->leaves == TO_HEAL) return true;
   switch (turn->settings->restart) {
     case RESTART_ALWAYS: return true;
-    case RESTART_ON_FAILURE: return failed && (most == 0 || turn->service->restarts < most);
+    case RESTART_ON_FAILURE: return failed && may_restart_again(turn);
     case RESTART_DEFAULT: return failed && !turn->machine->once;
     default: return false;
   }
@@ -127,8 +158,13 @@ static bool restarts(const struct turn *turn) {
 static void on_ended(const struct turn *turn, int status, enum shortage shortage) {
   struct service *service = turn->service;
   if (service->phase == OVER) return;
+  if (service->leaves == BY_ORDER && !turn->machine->stopping) {
+    start_over(service);
+    return;
+  }
   service->status = status;
-  if (status != 128 + KILL || shortage == NO_SHORTAGE || service->stop == KILLED) FORMAT(service->ending, "exited with %d", status);
+  if (service->leaves == TO_HEAL) FORMAT(service->ending, "was unhealthy");
+  else if (status != 128 + KILL || shortage == NO_SHORTAGE || service->stop == KILLED) FORMAT(service->ending, "exited with %d", status);
   else if (shortage == OF_LIMIT) FORMAT(service->ending, "ran out of memory; raise its limit in the Compose file");
   else FORMAT(service->ending, "ran out of memory; give the machine more with --memory");
   if (!restarts(turn)) {
@@ -138,19 +174,22 @@ static void on_ended(const struct turn *turn, int status, enum shortage shortage
   int pause = service->restarts == 0 || turn->now - service->began >= STABLE ? 1 : 2 * service->pause_seconds;
   service->pause_seconds = pause < MAX_PAUSE_SECONDS ? pause : MAX_PAUSE_SECONDS;
   service->phase = PAUSING;
+  service->leaves = STAYS;
+  service->stop = NOT_STOPPING;
   service->due = turn->now + service->pause_seconds * SECOND;
   TELL(turn, "%s; restarting it in %d s", service->ending, service->pause_seconds);
 }
 
-static void keep_running(const struct turn *turn) {
+// 'others_leave': an operator's restart still stops services. They all start after that, so that dependencies hold.
+static void keep_running(const struct turn *turn, bool others_leave) {
   struct machine *machine = turn->machine;
   struct service *service = turn->service;
   if (service->phase == UNPREPARED && !machine->preparing && turn->now >= machine->prepare_at) {
     machine->preparing = true;
     act(turn, PREPARE, 0);
   } else if (service->phase == WAITING) {
-    await_dependencies(turn);
-  } else if (service->phase == RUNNING) {
+    if (!others_leave) await_dependencies(turn);
+  } else if (service->phase == RUNNING && !service->leaves) {
     watch_health(turn);
   } else if (service->phase == PAUSING && turn->now >= service->due) {
     service->restarts++;
@@ -199,7 +238,8 @@ static void take(const struct turn *turn, const struct event *event) {
     case LAUNCHED: on_launched(turn); break;
     case ENDED: on_ended(turn, event->status, event->shortage); break;
     case CHECKED: on_checked(turn, event->status == 0); break;
-    case PRE_STOP_ENDED: send_stop_signal(turn); break;
+    case PRE_STOP_ENDED: if (turn->service->stop == IN_PRE_STOP) send_stop_signal(turn); break;
+    case RESTART: on_restart(turn); break;
   }
 }
 
@@ -214,28 +254,41 @@ static void power_off_if_over(const struct turn *turn) {
   act(turn, POWER_OFF, machine->stopping ? 0 : highest);
 }
 
+// Services that an operator restarts stop one at a time, in the opposite order. Returns whether one of them still runs.
+static bool stop_leaving(struct machine *machine, long now, struct actions *actions) {
+  bool has_order = false;
+  for (int i = machine->plan.count - 1; i >= 0; i--) {
+    struct turn turn = turn_of(machine, i, now, actions);
+    if (turn.service->leaves && (turn.service->stop != NOT_STOPPING || turn.service->leaves == TO_HEAL || !has_order)) stop(&turn);
+    has_order |= turn.service->leaves == BY_ORDER;
+  }
+  return has_order;
+}
+
 void step(struct machine *machine, const struct event *event, struct actions *actions) {
   actions->count = 0;
   if (machine->off) return;
   struct turn turn = turn_of(machine, event->service, event->now, actions);
   take(&turn, event);
-  if (machine->stopping) { // one at a time, in the opposite order
+  if (machine->stopping) { // one at a time, in the opposite order; a stop that has begun earlier continues
+    bool is_next = true;
     for (int i = machine->plan.count - 1; i >= 0; i--) {
       turn = turn_of(machine, i, event->now, actions);
-      if (turn.service->phase != OVER) stop(&turn);
-      if (turn.service->phase != OVER) break;
+      if (turn.service->phase != OVER && (is_next || turn.service->stop != NOT_STOPPING)) stop(&turn);
+      is_next &= turn.service->phase == OVER;
     }
-  } else {
+  } else if (event->kind != RESTART) { // the next event follows all orders, so that they stop their services in order
+    bool others_leave = stop_leaving(machine, event->now, actions);
     for (int i = 0; i < machine->plan.count; i++) {
       turn = turn_of(machine, i, event->now, actions);
-      keep_running(&turn);
+      keep_running(&turn, others_leave);
     }
   }
   if (machine->stopping || machine->once) power_off_if_over(&turn);
 }
 
 static long deadline_of(const struct machine *machine, const struct service *service) {
-  if (machine->stopping) return service->phase != OVER && service->stop != NOT_STOPPING ? service->due : NEVER;
+  if (machine->stopping || service->leaves) return service->phase != OVER && service->stop != NOT_STOPPING ? service->due : NEVER;
   if (service->phase == UNPREPARED) return machine->preparing ? NEVER : machine->prepare_at;
   if (service->phase == RUNNING) return service->health.due;
   return service->phase == PAUSING ? service->due : NEVER;

@@ -17,6 +17,7 @@ struct event {
     CHECKED,        // answers CHECK
     PRE_STOP_ENDED, // answers PRE_STOP
     VOLUME_FAILED,
+    RESTART,        // an operator wants a new container. TIME follows the last of these events
   } kind;
   long now;
   int service;
@@ -41,6 +42,8 @@ struct actions {
 struct service {
   enum { UNPREPARED, WAITING, LAUNCHING, RUNNING, PAUSING, OVER } phase;
   enum { NOT_STOPPING, IN_PRE_STOP, SIGNALLED, KILLED } stop;
+  enum { STAYS, BY_ORDER, TO_HEAL } leaves; // why its container stops while the machine stays on
+  bool has_been_healthy;                    // since the boot
   int dependencies_met, restarts, pause_seconds, status;
   long began;
   long due; // the end of a pause, or of a step of stopping

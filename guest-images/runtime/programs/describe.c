@@ -11,11 +11,16 @@ static const char *state_of(const struct machine *machine, int index, char detai
            "its volume is read-only after a disk error. Once the hosts' disks work, boot it again: vmft stop NAME --power-off, then start");
     return "unhealthy";
   }
+  if (service->leaves == BY_ORDER) {
+    format(detail, TEXT_BYTES, "for its container to stop");
+    return "waiting";
+  }
   if (service->phase == RUNNING) {
     if (service->health.verdict == UNHEALTHY) format(detail, TEXT_BYTES, "%s", describe_failures(&service->health, settings));
     else if (service->restarts > 0) format(detail, TEXT_BYTES, "restart %d, after it %s", service->restarts, service->ending);
     return VERDICTS[service->health.verdict];
   }
+  if (service->phase == OVER && machine->stopping) return "stopped"; // its status says nothing about a failure
   if (service->phase == OVER && service->status == 0) return "completed";
   if (service->ending[0]) {
     format(detail, TEXT_BYTES, "it %s", service->ending);
@@ -35,6 +40,8 @@ size_t describe(const struct machine *machine, char lines[DESCRIPTION_BYTES]) {
     char detail[TEXT_BYTES];
     const char *state = state_of(machine, i, detail), *joint = detail[0] && settings->remark[0] ? "; " : "";
     length += format(lines + length, DESCRIPTION_BYTES - length, "%s %s %s%s%s\n", settings->name, state, detail, joint, settings->remark);
+    int restarts = machine->services[i].restarts;
+    if (restarts > 0) length += format(lines + length, DESCRIPTION_BYTES - length, "#restarts %s %d\n", settings->name, restarts);
   }
   return length;
 }

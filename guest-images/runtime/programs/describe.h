@@ -3,7 +3,8 @@
 
 #include "decide.h"
 
-enum { DESCRIPTION_BYTES = MAX_SERVICES * 600 };
+enum { DESCRIPTION_BYTES = MAX_SERVICES * 700 };
 
-// Writes a line for each service: its name, its state, and what people should know. Returns the length.
+// Writes a line for each service: its name, its state, and what people should know. One that has been restarted also gets
+// "#restarts NAME COUNT". Returns the length.
 size_t describe(const struct machine *machine, char lines[DESCRIPTION_BYTES]);

@@ -2,6 +2,7 @@
 
 const char *const CONDITIONS[] = {"started", "healthy", "completed", NULL};
 static const char *const RESTARTS[] = {"default", "no", "on-failure", "always", NULL};
+static const char *const HEALS[] = {"never", "once-healthy", "always", NULL};
 
 int find_service(const struct plan *plan, const char *name) {
   for (int i = 0; i < plan->count; i++) {
@@ -10,9 +11,9 @@ int find_service(const struct plan *plan, const char *name) {
   return -1;
 }
 
-static bool read_restart(struct settings *service, const char *value) {
-  for (service->restart = 0; RESTARTS[service->restart]; service->restart++) {
-    if (equal(value, RESTARTS[service->restart])) return true;
+static bool read_choice(const char *const *names, const char *value, unsigned *choice) {
+  for (*choice = 0; names[*choice]; ++*choice) {
+    if (equal(value, names[*choice])) return true;
   }
   return false;
 }
@@ -31,7 +32,8 @@ static bool read_dependency(const struct plan *plan, struct settings *service, c
 
 static bool read_setting(const struct plan *plan, struct settings *service, const char *word) {
   const char *value;
-  if ((value = after(word, "restart="))) return read_restart(service, value);
+  if ((value = after(word, "restart="))) return read_choice(RESTARTS, value, &service->restart);
+  if ((value = after(word, "heal="))) return read_choice(HEALS, value, &service->heal);
   if ((value = after(word, "requires="))) return read_dependency(plan, service, value, true);
   if ((value = after(word, "prefers="))) return read_dependency(plan, service, value, false);
 

@@ -6,6 +6,8 @@
 enum { MAX_SERVICES = 16 };
 
 enum restart { RESTART_DEFAULT, RESTART_NO, RESTART_ON_FAILURE, RESTART_ALWAYS };
+// Which unhealthy service is restarted. One that has never been healthy may only have a wrong check.
+enum heal { HEAL_NEVER, HEAL_ONCE_HEALTHY, HEAL_ALWAYS };
 enum condition { IS_STARTED, IS_HEALTHY, IS_COMPLETED };
 extern const char *const CONDITIONS[];
 
@@ -21,6 +23,7 @@ struct settings {
   struct dependency dependencies[MAX_SERVICES];
   int dependency_count;
   enum restart restart;
+  enum heal heal;
   long max_restarts; // 0 for no limit
   long stop_signal, stop_time;
   bool open_input, shares_processes, has_post_start, has_pre_stop;

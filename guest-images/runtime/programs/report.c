@@ -3,12 +3,15 @@
 #include "describe.h"
 #include "mailbox.h"
 
+enum { WARNING_BYTES = 2000 };
+
 static struct report {
   uint64_t bytes, free_bytes;
-  char lines[DESCRIPTION_BYTES];
+  char lines[DESCRIPTION_BYTES + WARNING_BYTES];
 } report;
 
 static size_t length;
+static char warnings[WARNING_BYTES];
 static int card, error_counter;
 static long errors_at_boot;
 
@@ -23,9 +26,14 @@ bool has_volume_failed(void) {
   return read_number(error_counter) > errors_at_boot;
 }
 
+void read_warnings(void) {
+  FORMAT(warnings, "%s", read_text("/run/warnings"));
+}
+
 bool update_report(const struct machine *machine) {
-  static char lines[DESCRIPTION_BYTES];
+  static char lines[sizeof report.lines];
   length = describe(machine, lines);
+  length += format(lines + length, sizeof lines - length, "%s", warnings);
   if (equal(lines, report.lines)) return false;
   copy(report.lines, lines, length + 1);
   return true;

@@ -1,5 +1,5 @@
 // The first process of a guest with services. It turns what happens into events for decide.c, and carries out the actions.
-// SIGUSR2 stops the services and powers off.
+// SIGUSR2 stops the services and powers off. SIGUSR1 restarts the services whose bundles have the file 'restart'.
 //
 // Usage: supervisor [once]
 
@@ -62,6 +62,7 @@ static const char *problem_of(const char *service) {
 }
 
 static void on_prepared(void) {
+  read_warnings();
   if (!is_ready) {
     char line[40];
     FORMAT(line, "ready after %d.%d%d s", (int)(now / 1000), (int)(now / 100 % 10), (int)(now / 10 % 10));
@@ -74,12 +75,27 @@ static void on_prepared(void) {
   }
 }
 
+// The file is deleted last, because the request then ends, and the host looks at the report.
+static void on_restart(void) {
+  bool is_ordered[MAX_SERVICES];
+  for (int i = 0; i < machine.plan.count; i++) {
+    is_ordered[i] = *read_text(in_bundle(machine.plan.services[i].name, "restart"));
+    if (is_ordered[i]) handle((struct event){.kind = RESTART, .service = i});
+  }
+  handle((struct event){.kind = TIME});
+  send_report();
+  for (int i = 0; i < machine.plan.count; i++) {
+    if (is_ordered[i]) call(SYS_unlinkat, AT_FDCWD, (long)in_bundle(machine.plan.services[i].name, "restart"), 0);
+  }
+}
+
 static void on_signal(void) {
   static struct {
     uint32_t number, rest[31];
   } signal;
   while (call(SYS_read, signals, (long)&signal, sizeof signal) > 0) {
     if (signal.number == SIGUSR2) handle((struct event){.kind = STOP});
+    if (signal.number == SIGUSR1) on_restart();
   }
   reap_jobs();
 }
@@ -169,7 +185,7 @@ static void load_plan(void) {
 }
 
 int main(int argc, char **argv) {
-  uint64_t awaited = SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGUSR2);
+  uint64_t awaited = SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGUSR1) | SIGNAL_BIT(SIGUSR2);
   environment = (const char *const *)argv + argc + 1;
   machine.once = argc > 1 && equal(argv[1], "once");
   open_console();

@@ -12,7 +12,7 @@
 #include "describe.h"
 #include "thrashing.h"
 
-static const char *const EVENTS[] = {"time", "stop", "prepared", "launched", "ended", "checked", "pre-stop-ended", "volume-failed", NULL};
+static const char *const EVENTS[] = {"time", "stop", "prepared", "launched", "ended", "checked", "pre-stop-ended", "volume-failed", "restart", NULL};
 static const char *const ACTIONS[] = {"say", "prepare", "launch", "post-start", "check", "signal-check", "pre-stop", "signal", "power-off"};
 
 static struct machine machine;

@@ -250,11 +250,9 @@ class LinuxGuestTest {
     Files.write(broken, new byte[] {'0', '7', '0', '7', '0', '1', 'x', 'y'});
     try (UserCommand run =
         UserCommand.start(folder, "run", GUEST.toString(), "--initrd", broken.toString())) {
-      TestCluster.await(
-          "the kernel panics", () -> run.out().contains("Kernel panic - not syncing"));
-      assertThat(run.handle().isAlive())
-          .as("the machine stays on, so that the message can be read")
-          .isTrue();
+      assertThat(run.await()).isEqualTo(1);
+      assertThat(run.out()).contains("Kernel panic - not syncing");
+      assertThat(run.err()).contains("The guest is dead: its kernel has panicked: ");
     }
   }
 

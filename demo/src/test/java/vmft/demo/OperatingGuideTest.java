@@ -62,6 +62,19 @@ class OperatingGuideTest {
   }
 
   @Test
+  @Tag("campaign")
+  void machineSettlesAwayFromAFlappingHost() throws Exception {
+    followOnHosts("flapping.md");
+  }
+
+  @Test
+  @Tag("campaign")
+  void deadGuestsBootAgainAndSlowOnesDoNot() throws Exception {
+    buildImage("--parts", "--package", "busybox");
+    followOnHosts("dead-guests.md");
+  }
+
+  @Test
   void serviceIsReplacedAndRolledBackOnThreeHosts() throws Exception {
     buildImage("--parts", "--package", "busybox");
     followOnHosts("services.md");

@@ -424,6 +424,11 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     return dead;
   }
 
+  @Override
+  public boolean runsKernel() {
+    return harts.exportStates().get(harts.current()).pc() < 0;
+  }
+
   /** The registers that explain a crash, in a few lines. */
   public List<String> registerDump() {
     return state().registerDump();

@@ -213,4 +213,12 @@ public interface ReplayableMachine {
   default PreparedPart prepare(byte[] part) throws MalformedDataException {
     return () -> restore(part);
   }
+
+  /**
+   * Whether the present hart executes code in the upper half of its addresses, as Linux's kernel
+   * does.
+   */
+  default boolean runsKernel() {
+    return false;
+  }
 }

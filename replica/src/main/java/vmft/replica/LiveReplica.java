@@ -59,6 +59,11 @@ public final class LiveReplica extends Replica {
   final DiskHandOver diskHandOver;
   private final SnapshotSender snapshots;
   private final DebugControl debugging;
+
+  /** Null if the host does not watch its guest. */
+  private final Watchdog watchdog;
+
+  private final Watchdog.Guest watched = new WatchedGuest();
   private final AddressObserver address;
   private final LoggedFrames loggedFrames;
 
@@ -73,6 +78,9 @@ public final class LiveReplica extends Replica {
 
   /** Whether the guest was allowed to run in the last turn, and had nothing to do. */
   private boolean guestIsIdle;
+
+  /** Whether the guest was allowed to run in the last turn. */
+  private boolean wasAllowed;
 
   private boolean hasTurned;
 
@@ -111,7 +119,31 @@ public final class LiveReplica extends Replica {
     this.diskHandOver = new DiskHandOver(machine, ports, protocol, this::onDiskAnswer);
     this.snapshots = new SnapshotSender(this, protocol, recorder, address);
     this.debugging = new DebugControl(this, recorder, loop, inputs, clock);
+    this.watchdog =
+        ports.watchdog().map(it -> new Watchdog(it, () -> consoleTail().last())).orElse(null);
     machine.answerLive(clock);
+  }
+
+  private final class WatchedGuest implements Watchdog.Guest {
+    @Override
+    public long count() {
+      return machine.count();
+    }
+
+    @Override
+    public boolean wasFree() {
+      return wasAllowed && machine.diskRequests().isEmpty();
+    }
+
+    @Override
+    public boolean isIdle() {
+      return guestIsIdle;
+    }
+
+    @Override
+    public boolean runsKernel() {
+      return machine.runsKernel();
+    }
   }
 
   /**
@@ -175,10 +207,17 @@ public final class LiveReplica extends Replica {
     } else if (input instanceof Input.DiskAnswered answered) {
       diskHandOver.onAnswer(answered.answer());
     } else if (input instanceof Input.Operator operator) {
-      inputs.addCommand(operator.command());
-      if (operator.command() == Command.POWER_OFF) {
-        ports.tether().onPowerOff();
-      }
+      command(operator.command(), milestones.now);
+    }
+  }
+
+  private void command(Command command, long now) {
+    inputs.addCommand(command);
+    if (watchdog != null) {
+      watchdog.onCommand(command, now);
+    }
+    if (command == Command.POWER_OFF) {
+      ports.tether().onPowerOff();
     }
   }
 
@@ -281,7 +320,11 @@ public final class LiveReplica extends Replica {
   /** Returns whether the guest has run, and may run on at once. */
   private boolean runIfAllowed(long now) {
     debugging.updateHold(now);
+    if (watchdog != null && !machine.poweredOff()) {
+      watchdog.onTurn(watched, now).ifPresent(it -> command(it, now));
+    }
     boolean allowed = mayRun();
+    wasAllowed = allowed;
     waitsToStart =
         !allowed && machine.count() == 0 && !ports.hostKeepsUp() && !debugging.holdsGuest();
     if (allowed && !protocol.isUpgrading() && durability.isCheckpointDue(now)) {
@@ -333,10 +376,22 @@ public final class LiveReplica extends Replica {
 
   private long guestDue(long now) {
     if (mayRun()) {
-      return Math.min(recorder.timerDue(machine), announceAt);
+      return Math.min(recorder.timerDue(machine), ownDeadline());
+    }
+    if (isDead()) {
+      return watchdog.nextDeadline();
     }
     boolean waitsForHost = protocol.mayRun() && state() != ReplicaState.PRIMARY;
     return waitsForHost ? now + HOST_POLL : Long.MAX_VALUE;
+  }
+
+  /** When this class needs its next turn while the guest may run. */
+  private long ownDeadline() {
+    return watchdog == null ? announceAt : Math.min(announceAt, watchdog.nextDeadline());
+  }
+
+  private boolean isDead() {
+    return watchdog != null && watchdog.holdsGuest();
   }
 
   /**
@@ -346,6 +401,7 @@ public final class LiveReplica extends Replica {
   private boolean mayRun() {
     return protocol.mayRun()
         && !debugging.holdsGuest()
+        && !isDead()
         && offReason == null
         && diskHandOver.isOpen()
         && (state() == ReplicaState.PRIMARY
@@ -387,7 +443,7 @@ public final class LiveReplica extends Replica {
 
   private void limitRun(long now) {
     long deadline = Math.min(protocol.runDeadline(now), recorder.timerDue(machine));
-    ports.stopGuestAt(Math.min(deadline, announceAt));
+    ports.stopGuestAt(Math.min(deadline, ownDeadline()));
   }
 
   /** Whether the machine is on, and no backup follows it that is ready to continue it. */
@@ -454,6 +510,9 @@ public final class LiveReplica extends Replica {
   void onOutput(Output output, LogPosition entry) {
     if (output.kind() == OutputKind.FRAME) {
       address.observe(output.data());
+    }
+    if (watchdog != null) {
+      watchdog.onOutput(output);
     }
     milestones.outputs.onProduced(output, entry, logEnd());
     protocol.onOutput(output, entry, disk.awaitedCount());

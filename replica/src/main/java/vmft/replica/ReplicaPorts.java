@@ -1,6 +1,7 @@
 package vmft.replica;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
@@ -52,6 +53,11 @@ public interface ReplicaPorts {
   /** What ties a machine without a backup to a debugger. */
   default Tether tether() {
     return Tether.NONE;
+  }
+
+  /** How a live replica watches its guest; empty for not at all. */
+  default Optional<Watchdog.Rules> watchdog() {
+    return Optional.empty();
   }
 
   /** Takes marks for the replica's trace; always the same object. */

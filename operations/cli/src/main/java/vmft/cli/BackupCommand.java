@@ -3,12 +3,14 @@ package vmft.cli;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.replica.Watchdog.Cure;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.MachineOffer;
 import vmft.run.OfferedMachine;
@@ -118,6 +120,11 @@ final class BackupCommand extends Subcommand implements ProtectedRun.Role {
     } catch (IOException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
+  }
+
+  @Override
+  public Optional<Cure> cure() {
+    return own.death.cureOr(Cure.RESET);
   }
 
   @Override

@@ -102,7 +102,7 @@ final class HostCommand extends Subcommand {
       description =
           "Run this in a shell when something happens to a machine, and once for each at the start."
               + " $$VMFT_EVENT is protected, unprotected, moved, restarted, silent, off, stopped,"
-              + " repaired, damaged or unknown, $$VMFT_MACHINE the machine, and $$VMFT_TEXT says what happened and why.")
+              + " died, down, up, filling, repaired, damaged or unknown, $$VMFT_MACHINE the machine, and $$VMFT_TEXT says what happened and why.")
   private String onEvent;
 
   @Mixin private ProtocolOptions protocol;

@@ -96,7 +96,8 @@ abstract class LifecycleCommand extends Subcommand {
 
     @Option(
         names = "--power-off",
-        description = "Let the services of a durable machine end, and power it off.")
+        description =
+            "Power a machine with services off, also if it is durable or its guest does not answer.")
     private boolean powersOff;
 
     @Override
@@ -107,8 +108,13 @@ abstract class LifecycleCommand extends Subcommand {
       if (powersOff) {
         now.blueprint().ifPresent(it -> requireServices(now, it));
       }
-      boolean keepsMemory = !powersOff && now.has(Blueprint::isDurable);
-      return keepsMemory
+      ServiceOperator services = new ServiceOperator(registry, machine, notes);
+      if (powersOff && !services.powerOff()) {
+        notes.accept(
+            "WARNING: the services of %s have not ended, so its power is cut".formatted(machine));
+        services.cutPower();
+      }
+      return powersOff || now.has(Blueprint::isDurable)
           ? save(registry, machine, forces, notes)
           : stop(registry, machine, forces, notes);
     }

@@ -45,6 +45,7 @@ public final class Main implements Callable<Integer> {
             entry("config", ConfigCommand.class),
             entry("stop", LifecycleCommand.Stop.class),
             entry("start", LifecycleCommand.Start.class),
+            entry("restart", RestartCommand.class),
             entry("remove", LifecycleCommand.Remove.class),
             entry("rollback", LifecycleCommand.Rollback.class),
             entry("recover", LifecycleCommand.Recover.class),

@@ -25,9 +25,11 @@ public final class OptionGroups implements IHelpSectionRenderer {
       The machine: --name --detach --arch --memory --smp
       Your own service: --package --copy --container --file --profile --env --env-file --user \
       --workdir --sysctl --refresh
+      Health checks: --health-cmd --health-interval --health-timeout --health-retries \
+      --health-start-period --health-start-interval --no-healthcheck
       Network: --publish --address --gateway --dns --bridge --switch --mac
       Disks: --volume --volume-from --disk --disk-reads
-      Protection: --backups --durable --keep --silence-limit --max-silence --digest-every \
+      Protection: --backups --durable --keep --keep-dead --silence-limit --max-silence --digest-every \
       --full-digest-each
       Changes to an existing machine: --new --discard-memory --discard-disk --no-durable \
       --change-arch

@@ -3,6 +3,7 @@ package vmft.cli;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -10,6 +11,7 @@ import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
 import vmft.core.VmftException;
 import vmft.log.LogEntry;
+import vmft.replica.Watchdog.Cure;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.PreparedMachine;
 import vmft.run.ProtectedRun;
@@ -99,6 +101,11 @@ final class PrimaryCommand extends Subcommand implements ProtectedRun.Role {
             .orElseThrow(() -> new IOException("another replica has started this machine"));
     with.events().ready("", 0);
     return replica;
+  }
+
+  @Override
+  public Optional<Cure> cure() {
+    return own.death.cureOr(Cure.RESET);
   }
 
   @Override

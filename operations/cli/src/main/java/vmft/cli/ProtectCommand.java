@@ -31,6 +31,7 @@ final class ProtectCommand extends Subcommand {
   @Mixin private UpOptions upOptions;
   @Mixin private ServiceOptions service;
   @Mixin private ProtocolOptions protocol;
+  @Mixin DeathOption death;
 
   @Parameters(index = "1..*", paramLabel = "-- COMMAND", description = ServiceOptions.COMMAND)
   @SuppressWarnings("UnusedVariable") // read by the mixin

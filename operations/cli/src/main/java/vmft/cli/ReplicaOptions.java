@@ -29,6 +29,7 @@ final class ReplicaOptions {
   @Mixin private MachineOptions options;
   @Mixin private ConsoleOptions consoleOptions;
   @Mixin private EventOptions events;
+  @Mixin DeathOption death;
 
   @Option(
       names = "--trace",

@@ -35,6 +35,7 @@ import vmft.playback.TracedMachine;
 import vmft.protocol.ProtocolSettings;
 import vmft.replay.DigestSchedule;
 import vmft.replica.LiveStart;
+import vmft.replica.Watchdog.Cure;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.World;
@@ -308,6 +309,12 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
     if (!needsThisProcess(with) && (listen != null || !replica.awaitEnd(TIME_WITHOUT_LISTENER))) {
       acceptBackup(replica, with);
     }
+  }
+
+  /** Under gdb, the guest stops and goes back in time, and its user is there to see a panic. */
+  @Override
+  public Optional<Cure> cure() {
+    return gdb == null ? own.death.cureOr(Cure.POWER_OFF) : Optional.empty();
   }
 
   @Override

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -37,6 +38,7 @@ import vmft.service.Sysctls;
 import vmft.service.compose.ComposeFile;
 import vmft.service.compose.EnvFile;
 import vmft.service.guest.BuildCache;
+import vmft.service.guest.CopiedPrograms;
 import vmft.service.guest.GuestBuilder;
 
 /** An operator's own service: a folder with packages, a container image, or a Compose file. */
@@ -116,6 +118,8 @@ final class ServiceOptions {
   @Option(names = "--refresh", description = "Look for newer Debian packages, and a newer kernel.")
   private boolean refresh;
 
+  @Mixin private HealthOptions health;
+
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec;
 
@@ -124,7 +128,8 @@ final class ServiceOptions {
   }
 
   static boolean isOne(OptionSpec option) {
-    return MachineOptions.belongsTo(ServiceOptions.class, option);
+    return MachineOptions.belongsTo(ServiceOptions.class, option)
+        || MachineOptions.belongsTo(HealthOptions.class, option);
   }
 
   /** Whether the command describes a service, so that its first argument is a name and no guest. */
@@ -219,7 +224,10 @@ final class ServiceOptions {
                 .map(it -> checked(ArchitectureChoice.VARIABLE, it, Architecture::of))
                 .map(ArchitectureFacts::processor),
             facts.existing(),
-            facts.obstacle()),
+            facts.obstacle(),
+            wanted.isEmpty() && facts.existing().isEmpty()
+                ? CopiedPrograms.processors(application)
+                : Set.of()),
         application);
   }
 
@@ -283,7 +291,8 @@ final class ServiceOptions {
             ? new Service.Packages(packages)
             : new Service.Container(container, Path.of(""), "--container"),
         launch,
-        mounts());
+        mounts(),
+        health.check(container != null));
   }
 
   private Map<String, String> environment(Progress progress) {

@@ -18,6 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.control.ControlSocket;
+import vmft.control.GuestDeath;
 import vmft.control.MachineReport;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
@@ -36,6 +37,7 @@ import vmft.host.decisions.Identity;
 import vmft.host.decisions.Keepers;
 import vmft.host.files.Neighbours;
 import vmft.host.files.SetAsideCopy;
+import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
@@ -184,6 +186,19 @@ final class StatusCommand extends Subcommand {
     }
     if (report.isPresent()) {
       printReplicas(report.get());
+      Optional.ofNullable(report.get().first().death()).ifPresent(it -> printDeath(machine, it));
+    }
+  }
+
+  private void printDeath(FoundMachine machine, GuestDeath death) {
+    println(
+        "  " + death.sentence().replace(" NAME ", " " + machine.name() + " ") + " Its last lines:");
+    death.lastLines().forEach(line -> println("    " + line));
+    if (machine.checkup().filter(it -> it.machine().has(Blueprint::isDurable)).isPresent()) {
+      printf(
+          Program.named("  To go back from there in gdb: ./vmft replay %s --gdb 1234 --at %s%n"),
+          machine.name(),
+          death.time());
     }
   }
 
@@ -191,7 +206,7 @@ final class StatusCommand extends Subcommand {
     Fleet fleet = listed.fleet().orElseThrow();
     Hosts hosts = listed.hosts().orElseThrow();
     boolean isLocal = hosts.localFolder().isPresent();
-    println(checkup.sentence());
+    println(checkup.holder().map(StatusCommand::outage).orElse("") + checkup.sentence());
     if (checkup.holder().isPresent()) {
       println("  " + checkup.places(fleet));
       if (checkup.health().toleratedFailures() > 0 && !isLocal) {
@@ -228,6 +243,17 @@ final class StatusCommand extends Subcommand {
     }
   }
 
+  /**
+   * What stands before a machine's first line while its services are down. Protection is no help
+   * then.
+   */
+  private static String outage(ReplicaReport live) {
+    if (live.hasDeadGuest()) {
+      return "GUEST DEAD: ";
+    }
+    return live.services() != null && live.services().outage().isPresent() ? "SERVICES DOWN: " : "";
+  }
+
   /** Measures the log's rate at a live replica on this host; empty for any other replica. */
   private static String logRate(ReplicaReport replica) throws InterruptedException {
     if (!replica.isHere() || !replica.status().state().isLive()) {
@@ -256,13 +282,13 @@ final class StatusCommand extends Subcommand {
                   Program.named("  To continue without the backup: ./vmft unprotect %s%n"),
                   machine.name());
             });
-    println(machine.protection());
+    println(outage(machine.first()) + machine.protection());
     machine.first().howToProtect().forEach(line -> println("  " + line));
   }
 
   private void printReplicas(MachineReport machine) throws InterruptedException {
     ReplicaReport first = machine.first();
-    if (first.services() != null) {
+    if (first.services() != null && !first.hasDeadGuest()) {
       first.services().lines().forEach(line -> println("  " + line));
     }
     for (ReplicaReport replica : machine.replicas()) {

@@ -32,7 +32,7 @@ record UpArguments(
     Consumer<String> notes) {
   /** What a detached machine takes besides its settings. */
   private static final Set<String> DETACHED =
-      Set.of("--switch", "--bridge", "--certs", "--insecure");
+      Set.of("--switch", "--bridge", "--certs", "--insecure", DeathOption.NAME);
 
   /** What a machine on one computer takes besides that, and besides the options of its hosts. */
   private static final Set<String> LOCAL = Set.of("--trace", "--interactive", "--dir");

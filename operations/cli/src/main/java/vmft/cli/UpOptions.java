@@ -265,6 +265,7 @@ final class UpOptions {
     settings.putAll(own.settings(!local && !network.hasNetwork()));
     putIfGiven(settings, Setting.DURABLE, durable ? Setting.YES : null);
     putIfGiven(settings, Setting.KEEP, keep);
+    putIfGiven(settings, Setting.KEEP_DEAD, isGiven.test(DeathOption.NAME) ? Setting.YES : null);
     if (!ports.isEmpty()) {
       settings.put(
           Setting.PUBLISH,

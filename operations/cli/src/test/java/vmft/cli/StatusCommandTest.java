@@ -290,6 +290,7 @@ class StatusCommandTest {
         null,
         null,
         null,
+        null,
         null);
   }
 

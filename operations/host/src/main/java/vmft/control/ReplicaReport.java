@@ -29,6 +29,7 @@ import vmft.replica.ReplicaStatus;
  * @param console where {@code vmft console} attaches; null if it does not listen
  * @param services null if the guest has not reported any to this replica
  * @param warnings what slows or endangers the replica on its host, one line each
+ * @param death the last one of its guest; null if this replica has seen none
  */
 public record ReplicaReport(
     String obstacle,
@@ -45,7 +46,8 @@ public record ReplicaReport(
     Reach reach,
     String console,
     ServicesReport services,
-    List<String> warnings) {
+    List<String> warnings,
+    GuestDeath death) {
   /** The process that means a replica of another host. */
   private static final long ELSEWHERE = 0;
 
@@ -73,7 +75,12 @@ public record ReplicaReport(
         reach,
         console,
         services,
-        warnings);
+        warnings,
+        death);
+  }
+
+  public boolean hasDeadGuest() {
+    return death != null && death.isDead();
   }
 
   public boolean isHere() {

@@ -19,9 +19,9 @@ import vmft.json.Json;
  * <p>In an order, KEY is that key in hexadecimal, and the argument is in Base64:
  *
  * <ul>
- *   <li>{@code order KIND KEY}, with FAILOVER, UNPROTECT, REPROTECT, DROP_BACKUP or LOOK, and
- *       {@code order DISMISS KEY ID}: the replica carries the order out, and answers with its
- *       report.
+ *   <li>{@code order KIND KEY}, with FAILOVER, UNPROTECT, REPROTECT, RESET, POWER_OFF, DROP_BACKUP
+ *       or LOOK, and {@code order DISMISS KEY ID}: the replica carries the order out, and answers
+ *       with its report.
  *   <li>{@code order SNAPSHOT KEY GUEST}: the answer is a snapshot file.
  *   <li>{@code order MAIL KEY REQUEST}: a live replica returns the guest's answer.
  *   <li>{@code order STOCK KEY FILE}: {@code busy}, or {@code done} once the host has the file.
@@ -58,6 +58,10 @@ public record ReplicaRequest(Kind kind, String argument) {
     UNPROTECT,
     /** Let 'vmft protect' start a new backup again. */
     REPROTECT,
+    /** Press the reset button: the guest boots again, and both replicas stay. */
+    RESET,
+    /** Switch the machine off without asking its guest. */
+    POWER_OFF,
     /** Save the machine in the file that the argument names, while it runs on. */
     SNAPSHOT,
     /** Save the machine there, and end. */
@@ -83,7 +87,14 @@ public record ReplicaRequest(Kind kind, String argument) {
 
   /** Other hosts may send only these and the next ones. No order names a file to write. */
   private static final Set<Kind> PLAIN_ORDERS =
-      EnumSet.of(Kind.FAILOVER, Kind.UNPROTECT, Kind.REPROTECT, Kind.DROP_BACKUP, Kind.LOOK);
+      EnumSet.of(
+          Kind.FAILOVER,
+          Kind.UNPROTECT,
+          Kind.REPROTECT,
+          Kind.RESET,
+          Kind.POWER_OFF,
+          Kind.DROP_BACKUP,
+          Kind.LOOK);
 
   private static final Set<Kind> ORDERS_WITH_ARGUMENT =
       EnumSet.of(Kind.MAIL, Kind.SEND_SNAPSHOT, Kind.STOCK, Kind.FILES, Kind.VOLUME, Kind.DISMISS);

@@ -2,6 +2,7 @@ package vmft.mail;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -83,6 +84,36 @@ public final class GuestCommand {
   public static void stopServices(Route route) throws IOException {
     var unused =
         answerOf(route.exchange(new GuestCommand(route).starting(Window.NONE, List.of("stop"))));
+  }
+
+  /**
+   * Runs a short command without input, and returns its standard output.
+   *
+   * @param words as in {@link #start}
+   */
+  public static String output(Route route, List<String> words)
+      throws IOException, InterruptedException {
+    GuestCommand command = start(route, Window.NONE, words);
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try {
+      var unused = command.readInto(limited(out), OutputStream.nullOutputStream());
+    } finally {
+      command.close();
+    }
+    return out.toString(UTF_8);
+  }
+
+  /** A guest could send output without end. */
+  private static OutputStream limited(ByteArrayOutputStream out) {
+    return new OutputStream() {
+      @Override
+      public void write(int value) throws IOException {
+        if (out.size() == MAX_DATA_BYTES) {
+          throw new IOException("its guest has sent too long an answer");
+        }
+        out.write(value);
+      }
+    };
   }
 
   private byte[] starting(Window terminal, List<String> words) {

@@ -54,6 +54,12 @@ public final class Mailbox {
     return MailFrame.isFromMailbox(frameFromNetwork);
   }
 
+  /** Whether a frame of the guest is a part of its supervisor's report. */
+  public static boolean isReport(byte[] frameOfGuest) {
+    return MailFrame.isToMailbox(frameOfGuest)
+        && MailFrame.parse(frameOfGuest).filter(it -> it.id() == MailFrame.REPORT).isPresent();
+  }
+
   /** Takes the mail out of what the machine transmits. */
   public FrameSink before(FrameSink cable) {
     return new FrameSink() {

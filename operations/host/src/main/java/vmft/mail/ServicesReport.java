@@ -6,8 +6,10 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -20,9 +22,14 @@ import vmft.core.Program;
  * What a guest says about its services and its volume, at each change and periodically.
  *
  * @param ageMillis since the replica got it
+ * @param surprises what the guest has found while it prepared the containers, one line each
  */
 public record ServicesReport(
-    long ageMillis, long volumeBytes, long volumeFreeBytes, List<Service> services) {
+    long ageMillis,
+    long volumeBytes,
+    long volumeFreeBytes,
+    List<Service> services,
+    List<String> surprises) {
   /** The name of the service of a folder or of a single container. */
   public static final String ONLY = "main";
 
@@ -31,16 +38,23 @@ public record ServicesReport(
   /** ext4 refuses writes a little before its last block. */
   private static final long FULL_BYTES = 1 << 20;
 
+  /** An operator is told once less than this share of the volume is free. */
+  private static final double LOW_SHARE = 0.1;
+
+  private static final String WARNING = "#warning ";
+  private static final Pattern RESTARTS = Pattern.compile("#restarts (\\S+) (\\d{1,9})");
   private static final Pattern LINE =
       Pattern.compile("([\\w.-]{1,64}) ([a-z]{1,16})(?: (.{0,300}).*)?");
 
   /**
    * One service.
    *
-   * @param state waiting, starting, running, healthy, unhealthy, restarting, completed or failed
+   * @param state waiting, starting, running, healthy, unhealthy, restarting, completed, failed or
+   *     stopped
    * @param detail for people; may be empty
+   * @param restarts since the boot, or since an operator has restarted it
    */
-  public record Service(String name, String state, String detail) {
+  public record Service(String name, String state, String detail, int restarts) {
     /** Whether it has a container to run commands in. */
     public boolean runs() {
       return Set.of("starting", "running", "healthy", "unhealthy").contains(state);
@@ -75,6 +89,8 @@ public record ServicesReport(
                 .filter(
                     it -> it != null && it.name != null && it.state != null && it.detail != null)
                 .toList();
+    surprises =
+        surprises == null ? List.of() : surprises.stream().filter(Objects::nonNull).toList();
   }
 
   /** Skips lines that it does not understand. */
@@ -85,17 +101,31 @@ public record ServicesReport(
     }
     long size = bytes.getLong();
     long free = bytes.getLong();
+    List<String> lines =
+        ISO_8859_1.decode(bytes).toString().replaceAll("[^\n -~]", "?").lines().toList();
+    Map<String, Integer> restarts = new HashMap<>();
+    matches(RESTARTS, lines)
+        .forEach(it -> restarts.put(it.group(1), Integer.parseInt(it.group(2))));
     List<Service> services =
-        ISO_8859_1
-            .decode(bytes)
-            .toString()
-            .replaceAll("[^\n -~]", "?")
-            .lines()
-            .map(LINE::matcher)
-            .filter(Matcher::matches)
-            .map(it -> new Service(it.group(1), it.group(2), Objects.toString(it.group(3), "")))
+        matches(LINE, lines)
+            .map(
+                it ->
+                    new Service(
+                        it.group(1),
+                        it.group(2),
+                        Objects.toString(it.group(3), ""),
+                        restarts.getOrDefault(it.group(1), 0)))
             .toList();
-    return Optional.of(new ServicesReport(age.toMillis(), size, free, services));
+    List<String> surprises =
+        lines.stream()
+            .filter(it -> it.startsWith(WARNING))
+            .map(it -> it.substring(WARNING.length()))
+            .toList();
+    return Optional.of(new ServicesReport(age.toMillis(), size, free, services, surprises));
+  }
+
+  private static Stream<Matcher> matches(Pattern pattern, List<String> lines) {
+    return lines.stream().map(pattern::matcher).filter(Matcher::matches);
   }
 
   /** Compares two messages, except for their figures about the volume. */
@@ -112,6 +142,15 @@ public record ServicesReport(
     return volumeBytes > 0 && volumeFreeBytes < FULL_BYTES;
   }
 
+  public boolean isVolumeLow() {
+    return volumeFreeBytes < LOW_SHARE * volumeBytes;
+  }
+
+  /** The restarts of all services together. */
+  public long restarts() {
+    return services.stream().mapToLong(Service::restarts).sum();
+  }
+
   /** What is wrong with the first service that has a problem. */
   public Optional<String> problem() {
     return services.stream()
@@ -120,12 +159,23 @@ public record ServicesReport(
         .map(it -> it.sentence() + (isVolumeFull() ? ", and " + volumeSentence() : ""));
   }
 
-  /** A daemon that goes into the background looks like a job that has succeeded. */
-  public Optional<String> warning() {
-    return !services.isEmpty() && services.stream().allMatch(it -> it.state.equals("completed"))
-        ? Optional.of(
-            "every service has already exited with 0. A server must stay in the foreground, as with nginx -g 'daemon off;'")
-        : Optional.empty();
+  /** The same, or that the guest has stopped reporting. */
+  public Optional<String> outage() {
+    return isStale() ? Optional.of(lines().get(0)) : problem();
+  }
+
+  /**
+   * The surprises, and one more: a daemon in the background looks like a job that has succeeded.
+   */
+  public List<String> warnings() {
+    boolean haveEnded =
+        !services.isEmpty() && services.stream().allMatch(it -> it.state.equals("completed"));
+    return Stream.concat(
+            surprises.stream(),
+            Stream.of(
+                    "every service has already exited with 0. A server must stay in the foreground, as with nginx -g 'daemon off;'")
+                .filter(it -> haveEnded))
+        .toList();
   }
 
   /** The state of the first service that is still starting. */
@@ -140,7 +190,11 @@ public record ServicesReport(
           "the state of its services is UNKNOWN: its guest has been silent for %d s"
               .formatted(ageMillis / 1000));
     }
-    return Stream.concat(services.stream().map(Service::sentence), Stream.of(volumeSentence()))
+    return Stream.of(
+            services.stream().map(Service::sentence),
+            Stream.of(volumeSentence()),
+            surprises.stream().map(it -> "WARNING: " + it))
+        .flatMap(it -> it)
         .toList();
   }
 

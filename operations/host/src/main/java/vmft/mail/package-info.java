@@ -28,6 +28,7 @@
  * </ul>
  *
  * <p>Id 0 is the guest's report, at each change and once a second: the volume's size and free bytes
- * (8 each), then a line {@code NAME STATE [DETAIL]} for each service.
+ * (8 each), then a line {@code NAME STATE [DETAIL]} for each service. Releases up to 1.2 skip its
+ * further lines: {@code #restarts NAME COUNT} and {@code #warning TEXT}.
  */
 package vmft.mail;

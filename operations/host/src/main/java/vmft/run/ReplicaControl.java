@@ -38,10 +38,13 @@ import vmft.host.records.Reach;
 import vmft.host.volume.VolumeQuestion;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
+import vmft.log.LogEntry.Command;
 import vmft.log.MachineIdentity;
+import vmft.machine.MachineConfig;
 import vmft.mail.Mailbox;
 import vmft.protocol.Objection;
 import vmft.replay.MachineSnapshot;
+import vmft.replica.Input;
 import vmft.replica.LiveReplica;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.runtime.RunningReplica;
@@ -73,6 +76,8 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   private final Mailbox mail;
   private final DiskAttachment disk;
 
+  final Deaths deaths;
+
   /** Null before {@link #serve}. */
   private volatile RunningReplica replica;
 
@@ -99,6 +104,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     this.mail = mail;
     this.disk = prepared.disk();
     this.watch = watch;
+    this.deaths = new Deaths(watch.sink());
     this.machine = prepared.self();
     this.guestFiles = prepared.guestFiles();
     this.services = prepared.services();
@@ -235,6 +241,11 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         case FAILOVER -> change(LiveReplica::handOver);
         case UNPROTECT -> change(LiveReplica::unprotect);
         case REPROTECT -> change(LiveReplica::reprotect);
+        case RESET ->
+            MachineConfig.parse(machine.configuration()).restarts()
+                ? press(Command.RESET)
+                : report("it has --no-reboot, so a reset would switch it off");
+        case POWER_OFF -> press(Command.POWER_OFF);
         case SNAPSHOT -> save(Path.of(request.argument()), guestFiles, false);
         case SUSPEND -> suspend(Path.of(request.argument()));
         case DROP_BACKUP -> change(LiveReplica::dropBackups);
@@ -250,6 +261,15 @@ public final class ReplicaControl implements Responder, AutoCloseable {
       Thread.currentThread().interrupt();
       return report("the process ends");
     }
+  }
+
+  /** Lets both replicas carry out a command at the same count. A backup would keep it for later. */
+  private ReplicaReport press(Command button) {
+    if (!replica.status().state().isLive()) {
+      return report("this replica does not run the machine");
+    }
+    replica.input(new Input.Operator(button));
+    return report(null);
   }
 
   /**
@@ -362,7 +382,8 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         reach.get().with(replica.storeReport()),
         console,
         mail.services().orElse(null),
-        warnings());
+        warnings(),
+        deaths.last());
   }
 
   private List<String> warnings() {

@@ -1,6 +1,7 @@
 package vmft.run;
 
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.Function;
 import vmft.control.ControlSocket;
 import vmft.core.Program;
@@ -8,6 +9,7 @@ import vmft.event.EventSink;
 import vmft.machine.Machine;
 import vmft.mail.Mailbox;
 import vmft.replica.ReplicaStatus;
+import vmft.replica.Watchdog;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.replica.runtime.World;
@@ -73,6 +75,11 @@ public record ReplicaSetup(
       return Network.attach(services, input, tls);
     }
 
+    /** What happens to a dead guest; empty if the guest is not watched. */
+    default Optional<Watchdog.Cure> cure() {
+      return Optional.of(Watchdog.Cure.RESET);
+    }
+
     /** Called once the replica answers questions and takes input. */
     default void started(RunningReplica replica, Surroundings with) throws InterruptedException {}
 
@@ -102,7 +109,13 @@ public record ReplicaSetup(
             new ReplicaControl(prepared, connectionOptions, watch, supervised, mail)) {
       control.describe(() -> network.reach(disk), opened.address());
       World world =
-          disk.addTo(network.world(opened, mail)).answering(control).markedIn(tracing.marks());
+          disk.addTo(network.world(opened, mail))
+              .answering(control)
+              .markedIn(tracing.marks())
+              .watchedBy(
+                  steps
+                      .cure()
+                      .map(it -> new Watchdog.Rules(it, Mailbox::isReport, control.deaths)));
       Surroundings with = new Surroundings(prepared, world, input, opened, tracing, control, watch);
       try (RunningReplica replica = starter.start(with);
           ControlSocket socket = control.serve(replica)) {
@@ -113,7 +126,7 @@ public record ReplicaSetup(
         ReplicaWatch.reportEnd(
             end, machine, ArbiterGroup.isCluster(replica.arbiter()), with.events());
         steps.ended(with);
-        return new ReplicaEnd(end, machine.exitCode(), false);
+        return new ReplicaEnd(end, control.deaths.isDead() ? 1 : machine.exitCode(), false);
       }
     }
   }

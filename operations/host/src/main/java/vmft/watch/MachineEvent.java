@@ -32,6 +32,14 @@ public record MachineEvent(long millis, Kind kind, String machine, String text) 
     OFF,
     /** An operator has stopped it. */
     STOPPED,
+    /** Its guest's kernel has panicked, or the guest has fallen silent. */
+    DIED,
+    /** A service has failed, is unhealthy or has been restarted, or the guest is silent. */
+    DOWN,
+    /** All services have run for half a minute since. */
+    UP,
+    /** Less than a tenth of the volume is free. */
+    FILLING,
     /** A host has repaired its files of the machine from another copy. */
     REPAIRED,
 

@@ -10,8 +10,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import vmft.control.GuestDeath;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
+import vmft.core.MachineId;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
 import vmft.host.records.Blueprint;
@@ -38,6 +40,8 @@ public final class MachineHistory {
   private final Deque<Sample> samples = new ArrayDeque<>();
   private final Deque<MachineEvent> events = new ArrayDeque<>();
 
+  private final ServiceAlarms alarms = new ServiceAlarms();
+
   /** By host. */
   private final Map<String, List<Finding>> findings = new TreeMap<>();
 
@@ -63,6 +67,9 @@ public final class MachineHistory {
   private Health.Level told;
 
   private Holder holder;
+
+  /** The time of the last death of the guest that operators were told. */
+  private long toldDeathMicros;
 
   public MachineHistory(String name) {
     this.name = name;
@@ -102,6 +109,7 @@ public final class MachineHistory {
     }
     last = now;
     silence = null;
+    watchGuest(MachineId.displayName(name), millis, add);
     return keep(found);
   }
 
@@ -144,7 +152,17 @@ public final class MachineHistory {
       live = last.first();
       sample();
     }
+    watchGuest(machine, millis, add);
     return keep(found);
+  }
+
+  private void watchGuest(String machine, long millis, BiConsumer<Kind, String> add) {
+    GuestDeath death = last == null ? null : last.first().death();
+    if (death != null && death.atMicros() != toldDeathMicros) {
+      toldDeathMicros = death.atMicros();
+      add.accept(Kind.DIED, machine + ": " + death.sentence());
+    }
+    services().ifPresent(it -> alarms.update(machine, it, millis, add));
   }
 
   private void follow(MachineRecord machine, BiConsumer<Kind, String> add) {
@@ -226,10 +244,18 @@ public final class MachineHistory {
         .map(it -> it.architecture().toString());
   }
 
+  /** The guest's last report, while its machine runs. */
+  Optional<ServicesReport> services() {
+    return last().filter(it -> answers() && !isStopped()).map(it -> it.first().services());
+  }
+
   /** A line for each service that is down, or one if that is unknown. */
   List<String> servicesDown() {
     if (isStopped() || !answers() || last == null) {
       return List.of();
+    }
+    if (last.first().hasDeadGuest()) {
+      return List.of(last.first().death().sentence());
     }
     ServicesReport report = last.first().services();
     if (report == null) {

@@ -20,8 +20,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
+import vmft.control.GuestDeath;
 import vmft.host.records.Reach;
 import vmft.host.records.VolumeReport;
+import vmft.mail.ServicesReport;
 import vmft.replica.ReplicaStatus;
 
 /** Figures in the text format of Prometheus. */
@@ -104,6 +106,54 @@ final class Metrics {
         "vmft_damaged_blocks",
         "Blocks of the replicas' volumes that no other copy has provided.",
         values(machines, Metrics::damagedBlocks));
+    counter(
+        "vmft_guest_deaths",
+        "Panics and hangs of the guest that the live replica has seen.",
+        values(
+            machines,
+            it ->
+                Optional.ofNullable(it.last().orElseThrow().first().death())
+                    .map(GuestDeath::number)
+                    .orElse(0L)
+                    .doubleValue()));
+    gauge(
+        "vmft_services_down",
+        "Services that have failed, are unhealthy or still start; 1 if the guest is dead or silent.",
+        values(machines, it -> it.servicesDown().size()));
+    addServices(
+        machines.stream()
+            .filter(it -> it.services().filter(report -> !report.isStale()).isPresent())
+            .toList());
+  }
+
+  private void addServices(List<MachineHistory> machines) {
+    Map<Labels, Double> up = new HashMap<>();
+    Map<Labels, Double> restarts = new HashMap<>();
+    for (MachineHistory machine : machines) {
+      for (ServicesReport.Service service : report(machine).services()) {
+        Labels labels = Labels.of("machine", machine.name(), "service", service.name());
+        up.put(labels, service.hasProblem() || service.isPending() ? 0.0 : 1.0);
+        restarts.put(labels, (double) service.restarts());
+      }
+    }
+    gauge(
+        "vmft_service_up", "Whether the service runs and passes its check, or has completed.", up);
+    counter(
+        "vmft_service_restarts",
+        "Restarts of the service after it had ended or was unhealthy.",
+        restarts);
+    gauge(
+        "vmft_volume_size_bytes",
+        "Size of the file system on the services' volume.",
+        values(machines, it -> (double) report(it).volumeBytes()));
+    gauge(
+        "vmft_volume_free_bytes",
+        "Room that the services have left on their volume.",
+        values(machines, it -> (double) report(it).volumeFreeBytes()));
+  }
+
+  private static ServicesReport report(MachineHistory machine) {
+    return machine.services().orElseThrow();
   }
 
   private static double damagedBlocks(MachineHistory machine) {

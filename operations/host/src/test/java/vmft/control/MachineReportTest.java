@@ -20,7 +20,8 @@ class MachineReportTest {
     ReplicaStatus status = new Situation().status(state);
     ReplicaReport replica =
         new ReplicaReport(
-            null, 0, "kv", 0, null, null, null, false, 0, null, status, null, null, null, null);
+            null, 0, "kv", 0, null, null, null, false, 0, null, status, null, null, null, null,
+            null);
 
     assertThat(new MachineReport("kv", List.of(replica)).withoutMajority())
         .startsWith("kv is " + word + ":");

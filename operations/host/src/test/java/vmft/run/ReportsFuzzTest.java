@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import vmft.channel.HostAndPort;
+import vmft.control.GuestDeath;
 import vmft.control.MachineReport;
 import vmft.control.ReplicaReport;
 import vmft.event.Event;
@@ -105,7 +106,8 @@ final class ReportsFuzzTest implements FuzzTarget {
                 null,
                 null,
                 null,
-                List.of("a warning")))
+                List.of("a warning"),
+                new GuestDeath(atMicros, "a cause", List.of("a line"), 1, true, "a sequel")))
         .replaceAll("\\d{16}", "1000"); // events carry the present time
   }
 

@@ -37,7 +37,7 @@ final class Reports {
             ReplicaStatus.Tolerance.NONE,
             Roster.UNKNOWN);
     return new ReplicaReport(
-        null, 0, "kv-1", 1, address, null, null, false, 0, null, status, null, null, services,
+        null, 0, "kv-1", 1, address, null, null, false, 0, null, status, null, null, services, null,
         null);
   }
 

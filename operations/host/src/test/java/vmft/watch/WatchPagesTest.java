@@ -52,13 +52,21 @@ class WatchPagesTest {
   })
   void healthFailsWhileAServiceIsDown(String state, long ageMillis, String status, String text) {
     ServicesReport services =
-        new ServicesReport(ageMillis, 0, 0, List.of(new ServicesReport.Service("db", state, "")));
+        new ServicesReport(
+            ageMillis, 0, 0, List.of(new ServicesReport.Service("db", state, "", 2)), List.of());
     machine.update(machine(replica("a:7200", ReplicaState.PRIMARY, 1, services)), 0);
 
     assertThat(
             WatchPages.at("/health", List.of(machine), Optional.empty(), Optional.empty()).status())
         .startsWith(status);
     assertThat(page("/health")).contains(text);
+    assertThat(page("/metrics"))
+        .containsPattern("vmft_services_down.* " + (status.equals("200") ? 0 : 1));
+    assertThat(
+            page("/metrics")
+                .lines()
+                .anyMatch(it -> it.matches("vmft_service_restarts_total.*db.* 2.0")))
+        .isEqualTo(ageMillis == 0);
   }
 
   @Test
@@ -80,7 +88,10 @@ class WatchPagesTest {
   @ParameterizedTest
   @ValueSource(strings = {"alerts.yml", "dashboard.json"})
   void rulesAndDashboardUseFiguresThatExist(String file) throws IOException {
-    update(ReplicaState.PRIMARY);
+    var services =
+        new ServicesReport(
+            0, 0, 0, List.of(new ServicesReport.Service("db", "running", "", 0)), List.of());
+    machine.update(machine(replica("a:7200", ReplicaState.PRIMARY, 1, services)), 0);
     machine.onFindings("a", List.of(), 0);
     Set<String> existing = figures(metrics(machine).replaceAll("(?m)^#.*", ""));
     Set<String> used = figures(Files.readString(Path.of("../../docs/monitoring", file)));
@@ -97,6 +108,8 @@ class WatchPagesTest {
             "# TYPE vmft_tolerated_failures gauge",
             "# TYPE vmft_damaged_blocks gauge",
             "# TYPE vmft_clients_wait gauge",
+            "# TYPE vmft_services_down gauge",
+            "# TYPE vmft_guest_deaths_total counter",
             "# TYPE vmft_term gauge",
             "# TYPE vmft_log_entries_total counter",
             "# TYPE vmft_log_bytes_total counter",

@@ -65,7 +65,8 @@ public record Application(
   }
 
   /** One service that has the machine's address and all its ports. */
-  public static Application of(Service.Source source, Launch launch, List<Mount> mounts) {
+  public static Application of(
+      Service.Source source, Launch launch, List<Mount> mounts, HealthCheck health) {
     return new Application(
         List.of(
             new Service(
@@ -74,7 +75,7 @@ public record Application(
                 launch,
                 mounts,
                 List.of(),
-                Lifecycle.USUAL,
+                Lifecycle.checkedBy(health),
                 Networking.OF_MACHINE,
                 Sandbox.USUAL)),
         List.of(),

@@ -1,6 +1,7 @@
 package vmft.service;
 
 import java.util.Optional;
+import java.util.Set;
 import vmft.core.Program;
 import vmft.core.VmftException;
 
@@ -37,6 +38,7 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
    * @param variable the value of {@link #VARIABLE}
    * @param existing that of the machine, if it exists
    * @param obstacle why not all hosts can run amd64, as in "b runs release 1.1 or earlier"
+   * @param copied the processors of the programs that {@code --copy} brings
    */
   public record Situation(
       String name,
@@ -44,7 +46,8 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
       boolean changes,
       Optional<Processor> variable,
       Optional<Processor> existing,
-      Optional<String> obstacle) {}
+      Optional<String> obstacle,
+      Set<Processor> copied) {}
 
   /**
    * The first choice.
@@ -79,6 +82,10 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
           wanted,
           "as " + VARIABLE + " says",
           wanted == Processor.AMD64 ? Kind.PREFERRED : Kind.FIXED);
+    }
+    if (known.copied.equals(Set.of(Processor.AMD64))) {
+      return new ArchitectureChoice(
+          Processor.AMD64, "because --copy brings a program for it", Kind.PREFERRED);
     }
     return application.services().stream()
         .filter(it -> it.source().platform().equals(Optional.of(Processor.AMD64)))

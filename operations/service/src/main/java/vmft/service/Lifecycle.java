@@ -18,6 +18,7 @@ public record Lifecycle(
     Restart restart,
     int maxRestarts,
     HealthCheck health,
+    Heal heal,
     Optional<String> stopSignal,
     Duration stopTime,
     List<Hook> afterStart,
@@ -29,6 +30,7 @@ public record Lifecycle(
           Restart.DEFAULT,
           0,
           HealthCheck.OF_IMAGE,
+          Heal.ONCE_HEALTHY,
           Optional.empty(),
           Duration.ofSeconds(30),
           List.of(),
@@ -50,6 +52,14 @@ public record Lifecycle(
     DEFAULT,
     NO,
     ON_FAILURE,
+    ALWAYS
+  }
+
+  /** Whether a service is restarted when it is unhealthy. */
+  public enum Heal {
+    NEVER,
+    /** Only after it has been healthy. Until then, its check may simply be wrong. */
+    ONCE_HEALTHY,
     ALWAYS
   }
 
@@ -80,6 +90,22 @@ public record Lifecycle(
     public String toString() {
       return "Hook" + command;
     }
+  }
+
+  /**
+   * The usual lifecycle with the check that options describe. Naming a command asks for healing.
+   */
+  public static Lifecycle checkedBy(HealthCheck health) {
+    return new Lifecycle(
+        List.of(),
+        USUAL.restart,
+        0,
+        health,
+        health.command().isEmpty() ? USUAL.heal : Heal.ALWAYS,
+        USUAL.stopSignal,
+        USUAL.stopTime,
+        List.of(),
+        List.of());
   }
 
   /**

@@ -145,6 +145,9 @@ public final class Outline {
       add("health start interval", health.startInterval());
       add("health retries", health.retries());
     }
+    if (lifecycle.heal() != Lifecycle.USUAL.heal() && !health.command().isEmpty()) {
+      add("restart when unhealthy", lifecycle.heal() == Lifecycle.Heal.ALWAYS ? "always" : "never");
+    }
     add("stop signal", lifecycle.stopSignal());
     if (!lifecycle.stopTime().equals(Lifecycle.USUAL.stopTime())) {
       add("stop time", seconds(lifecycle.stopTime()));

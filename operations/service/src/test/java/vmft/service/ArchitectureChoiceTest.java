@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,7 +30,10 @@ class ArchitectureChoiceTest {
             facts.contains("changes"),
             named.apply("variable"),
             named.apply("existing"),
-            Optional.of("b runs release 1.1").filter(it -> facts.contains("old-host"))),
+            Optional.of("b runs release 1.1").filter(it -> facts.contains("old-host")),
+            Stream.of(Processor.values())
+                .filter(it -> facts.contains("copied=" + it))
+                .collect(Collectors.toSet())),
         application(new Service.Container("web", Path.of(""), named.apply("platform"), "here")));
   }
 
@@ -44,7 +48,17 @@ class ArchitectureChoiceTest {
             Optional.empty(),
             false,
             false);
-    return Application.of(source, launch, List.of());
+    return Application.of(source, launch, List.of(), HealthCheck.OF_IMAGE);
+  }
+
+  @Test
+  void copiedProgramForAmd64DecidesUnlessAnythingElseDoes() {
+    assertThat(choose("copied=amd64").processor()).isEqualTo(Processor.AMD64);
+    for (String other : List.of("copied", "option", "existing", "variable")) {
+      assertThat(choose("copied=amd64 " + other + "=riscv64").processor())
+          .as(other)
+          .isEqualTo(Processor.RISCV64);
+    }
   }
 
   @Test

@@ -3,6 +3,7 @@ package vmft.replica.runtime;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import vmft.channel.Heartbeat;
@@ -24,6 +25,7 @@ import vmft.replica.Durability;
 import vmft.replica.Milestone;
 import vmft.replica.ReplicaPorts;
 import vmft.replica.Tether;
+import vmft.replica.Watchdog;
 
 /** Connects a replica to the sockets, the console and the disk of a real host. */
 final class HostPorts implements ReplicaPorts, AutoCloseable {
@@ -111,6 +113,11 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   @Override
   public MarkSink marks() {
     return world.marks();
+  }
+
+  @Override
+  public Optional<Watchdog.Rules> watchdog() {
+    return world.watchdog();
   }
 
   @Override

@@ -8,6 +8,7 @@ import vmft.log.MarkSink;
 import vmft.packet.FrameSink;
 import vmft.replica.Durability;
 import vmft.replica.Tether;
+import vmft.replica.Watchdog;
 
 /**
  * Where a machine's outputs go, and what others learn about it. Called on the replica's thread,
@@ -20,6 +21,7 @@ import vmft.replica.Tether;
  * @param answers to questions of other hosts
  * @param durability with the store, if the machine has one
  * @param marks for the replica's trace
+ * @param watchdog how a dead guest is found and cured; empty if the guest is not watched
  */
 public record World(
     FrameSink uplink,
@@ -29,7 +31,8 @@ public record World(
     Tether tether,
     Responder answers,
     Durability durability,
-    MarkSink marks) {
+    MarkSink marks,
+    Optional<Watchdog.Rules> watchdog) {
   public World(FrameSink uplink, GuestConsole console) {
     this(
         uplink,
@@ -39,7 +42,8 @@ public record World(
         Tether.NONE,
         Responder.NONE,
         Durability.NONE,
-        MarkSink.NONE);
+        MarkSink.NONE,
+        Optional.empty());
   }
 
   public static World withoutNetwork(GuestConsole console) {
@@ -48,27 +52,34 @@ public record World(
 
   public World withDisk(DiskLink link) {
     return new World(
-        uplink, console, Optional.of(link), keepsUp, tether, answers, durability, marks);
+        uplink, console, Optional.of(link), keepsUp, tether, answers, durability, marks, watchdog);
   }
 
   /** A guest without a backup stands still while files and pipes do not keep up. */
   public World waitingFor(BooleanSupplier filesAndPipes) {
-    return new World(uplink, console, disk, filesAndPipes, tether, answers, durability, marks);
+    return new World(
+        uplink, console, disk, filesAndPipes, tether, answers, durability, marks, watchdog);
   }
 
   public World tiedTo(Tether debugger) {
-    return new World(uplink, console, disk, keepsUp, debugger, answers, durability, marks);
+    return new World(
+        uplink, console, disk, keepsUp, debugger, answers, durability, marks, watchdog);
   }
 
   public World answering(Responder questions) {
-    return new World(uplink, console, disk, keepsUp, tether, questions, durability, marks);
+    return new World(
+        uplink, console, disk, keepsUp, tether, questions, durability, marks, watchdog);
   }
 
   public World markedIn(MarkSink trace) {
-    return new World(uplink, console, disk, keepsUp, tether, answers, durability, trace);
+    return new World(uplink, console, disk, keepsUp, tether, answers, durability, trace, watchdog);
+  }
+
+  public World watchedBy(Optional<Watchdog.Rules> rules) {
+    return new World(uplink, console, disk, keepsUp, tether, answers, durability, marks, rules);
   }
 
   public World storedBy(Durability store) {
-    return new World(uplink, console, disk, keepsUp, tether, answers, store, marks);
+    return new World(uplink, console, disk, keepsUp, tether, answers, store, marks, watchdog);
   }
 }

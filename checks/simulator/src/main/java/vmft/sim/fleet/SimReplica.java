@@ -387,6 +387,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
         reach,
         null,
         services(),
+        null,
         null);
   }
 
@@ -398,7 +399,8 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
             0,
             0,
             0,
-            List.of(new ServicesReport.Service(ServicesReport.ONLY, "running", "")))
+            List.of(new ServicesReport.Service(ServicesReport.ONLY, "running", "", 0)),
+            List.of())
         : null;
   }
 

@@ -35,6 +35,7 @@ import vmft.host.records.Setting;
 import vmft.log.LogEntry;
 import vmft.net.netty.GatewayClient;
 import vmft.packet.CableFault;
+import vmft.replica.Watchdog;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.RunningReplica;
 import vmft.run.Clearance;
@@ -122,6 +123,12 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
 
   private String name() {
     return assignment.name();
+  }
+
+  @Override
+  public Optional<Watchdog.Cure> cure() {
+    return Optional.of(
+        blueprint.get(Setting.KEEP_DEAD).isPresent() ? Watchdog.Cure.KEEP : Watchdog.Cure.RESET);
   }
 
   @Override

@@ -5,11 +5,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.control.Registry;
+import vmft.control.ReplicaRequest;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.Program;
@@ -28,8 +32,11 @@ import vmft.host.records.Fleet;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.mail.GuestCommand;
+import vmft.mail.ServicesReport;
 import vmft.mail.StartWatch;
+import vmft.net.Publication;
 import vmft.run.GuestFile;
+import vmft.run.Orders;
 import vmft.tls.Hosts;
 
 /**
@@ -38,6 +45,14 @@ import vmft.tls.Hosts;
  * @param progress receives lines for the operator
  */
 public record ServiceOperator(Registry registry, String name, Consumer<String> progress) {
+  /** How long a service without a health check gets to open its published ports. */
+  private static final Duration PORTS_TIMEOUT = Duration.ofSeconds(60);
+
+  /** Timeout for the replicas to end after their power is cut. */
+  private static final Duration CUT_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final long POLL_MILLIS = 500;
+
   /** See {@link ServiceCommand#makeWayFor}. */
   public UpRequest makeWayFor(UpRequest request, Operator.Sources sources)
       throws InterruptedException {
@@ -63,21 +78,101 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     return run(Operator.Sources.NONE, ServiceCommand::powerOff);
   }
 
+  /** Cuts the power of a machine whose services do not end, and waits until it is off. */
+  public void cutPower() throws IOException, InterruptedException {
+    long end = System.nanoTime() + CUT_TIMEOUT.toNanos();
+    ReplicaRequest order = new ReplicaRequest(ReplicaRequest.Kind.POWER_OFF, null);
+    String obstacle = "its replica has not ended";
+    for (MachineRecord machine = registry.readMachine(name);
+        machine.hasReplica();
+        machine = registry.readMachine(name)) {
+      if (System.nanoTime() - end > 0) {
+        throw new IOException("%s is not off: %s".formatted(name, obstacle));
+      }
+      try { // each time, because a backup may take over before it has the entry
+        HostAndPort live =
+            machine.holder().address().orElseThrow(() -> new IOException("no replica answers"));
+        obstacle =
+            Objects.requireNonNullElse(
+                Orders.give(
+                        live, registry.tls(), registry.hosts().machine(name), order, CUT_TIMEOUT)
+                    .obstacle(),
+                obstacle);
+      } catch (IOException e) {
+        obstacle = e.getMessage();
+      }
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+    }
+  }
+
   /**
-   * See {@link ServiceCommand#awaitServices}.
+   * See {@link ServiceCommand#awaitServices}. Then it waits for their published ports.
    *
    * @throws VmftException if a service fails
    */
   public void awaitServices(boolean isUpdate) throws IOException, InterruptedException {
     long began = System.nanoTime();
-    ServiceCommand.Started started =
-        run(Operator.Sources.NONE, it -> it.awaitServices(isUpdate, this::awaitSteady));
+    ServiceCommand.Started started = awaitStart(isUpdate);
+    List<String> closed = closedPorts(started);
+    if (!closed.isEmpty()) {
+      progress.accept(
+          "WAITING for %s: no service listens at port %s yet"
+              .formatted(name, String.join(", ", closed)));
+    }
+    for (long end = System.nanoTime() + PORTS_TIMEOUT.toNanos();
+        !closed.isEmpty() && System.nanoTime() - end < 0; ) {
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      started = awaitStart(isUpdate); // a service may fail meanwhile
+      closed = closedPorts(started);
+    }
+    List<String> warnings =
+        new ArrayList<>(started.report().map(ServicesReport::warnings).orElse(List.of()));
+    if (!closed.isEmpty()) {
+      warnings.add(
+          Program.named(
+                  "no service listens at port %s after %d s. It may still be starting, or listen only on 127.0.0.1; see ./vmft logs %s")
+              .formatted(String.join(", ", closed), PORTS_TIMEOUT.toSeconds(), name));
+    }
+    warnings.forEach(it -> progress.accept("WARNING: %s: %s".formatted(name, it)));
     if (started.problem().isPresent()) {
       throw failure(started.problem().get(), started.machine(), isUpdate);
     }
     if (started.machine().has(Blueprint::hasServices)) {
       noteTime("has started its services after another", began);
     }
+  }
+
+  private ServiceCommand.Started awaitStart(boolean isUpdate)
+      throws IOException, InterruptedException {
+    return run(Operator.Sources.NONE, it -> it.awaitServices(isUpdate, this::awaitSteady));
+  }
+
+  /**
+   * The guest's published TCP ports that refuse connections. The guest tries them itself, because a
+   * gateway accepts a client before the guest does. One of release 1.2 or earlier names none.
+   */
+  private List<String> closedPorts(ServiceCommand.Started started)
+      throws IOException, InterruptedException {
+    boolean hasUnchecked =
+        started.report().stream()
+            .flatMap(it -> it.services().stream())
+            .anyMatch(it -> it.state().equals("running"));
+    List<String> ports =
+        started.machine().blueprint().stream()
+            .flatMap(it -> it.ports().stream())
+            .filter(it -> it.protocol() != Publication.Protocol.UDP)
+            .map(it -> Integer.toString(it.guestPort()))
+            .distinct()
+            .toList();
+    if (started.problem().isPresent() || !hasUnchecked || ports.isEmpty()) {
+      return List.of();
+    }
+    return GuestCommand.output(
+            new ListedRoute(registry, name),
+            Stream.concat(Stream.of("closed"), ports.stream()).toList())
+        .lines()
+        .filter(ports::contains)
+        .toList();
   }
 
   /** After a failure, the command's own looks at the machine decide. */

@@ -225,9 +225,11 @@ public final class ServiceCommand {
   /**
    * How the services of a machine have started.
    *
+   * @param report the guest's last one; empty if it has sent none lately
    * @param problem empty if they run, or if there are none
    */
-  public record Started(MachineRecord machine, Optional<String> problem) {}
+  public record Started(
+      MachineRecord machine, Optional<ServicesReport> report, Optional<String> problem) {}
 
   /** Blocks until the live replica has news of the services, for at most some seconds. */
   @FunctionalInterface
@@ -270,15 +272,12 @@ public final class ServiceCommand {
         seen.holder().map(ReplicaReport::services).filter(it -> !it.isStale());
     Optional<String> problem = report.flatMap(ServicesReport::problem);
     if (!machine.has(Blueprint::hasServices)) {
-      return Poll.done(new Started(machine, Optional.empty()));
+      return Poll.done(new Started(machine, report, Optional.empty()));
     }
     Optional<String> pending = report.flatMap(ServicesReport::pending);
     boolean allRun = report.isPresent() && pending.isEmpty();
     if (problem.isPresent() || (allRun && running.hasLasted(settled))) {
-      report
-          .flatMap(ServicesReport::warning)
-          .ifPresent(it -> context.note("WARNING: %s: %s", name, it));
-      return Poll.done(new Started(machine, problem));
+      return Poll.done(new Started(machine, report, problem));
     }
     if (allRun) {
       return poll.again();
@@ -286,7 +285,8 @@ public final class ServiceCommand {
     running.restart();
     return poll.hasLasted(report.isEmpty() ? BOOT : SERVICES) || !machine.hasReplica()
         ? Poll.done(
-            new Started(machine, Optional.of(pending.orElse("its guest reports no services"))))
+            new Started(
+                machine, report, Optional.of(pending.orElse("its guest reports no services"))))
         : poll.again("WAITING for %s: %s", name, pending.orElse("its guest is booting"));
   }
 }

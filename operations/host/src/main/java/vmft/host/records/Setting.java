@@ -38,7 +38,9 @@ public enum Setting {
    * up} has derived. Release 1.0.0 does not know it, and so never runs the machine without its
    * network.
    */
-  LAN("--address");
+  LAN("--address"),
+  /** {@link #YES} if a dead guest stands still instead of booting again. */
+  KEEP_DEAD("--keep-dead");
 
   public static final String YES = "yes";
   public static final String NO = "no";

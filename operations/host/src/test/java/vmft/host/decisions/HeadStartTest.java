@@ -35,8 +35,8 @@ class HeadStartTest {
         at.fleet().candidates(at.machine()).get(place),
         false,
         Optional.ofNullable(state)
-            .map(it -> new ServicesReport.Service(ServicesReport.ONLY, it, ""))
-            .map(it -> new ServicesReport(0, 0, 0, List.of(it))),
+            .map(it -> new ServicesReport.Service(ServicesReport.ONLY, it, "", 0))
+            .map(it -> new ServicesReport(0, 0, 0, List.of(it), List.of())),
         Duration.ofSeconds(vacantSeconds));
   }
 

@@ -15,14 +15,14 @@ final class Keys {
       """
       build cap_add cap_drop command configs container_name cpu_period cpu_quota cpu_shares cpus
       depends_on deploy devices dns dns_opt dns_search domainname entrypoint env_file environment
-      expose extends extra_hosts group_add healthcheck hostname image init ipc links mem_limit
+      expose extends extra_hosts group_add healthcheck hostname image init ipc labels links mem_limit
       mem_reservation network_mode networks oom_score_adj pid pids_limit platform ports post_start
       pre_stop privileged profiles pull_policy read_only restart runtime scale secrets security_opt
       shm_size stdin_open stop_grace_period stop_signal sysctls tmpfs tty ulimits user volumes
       volumes_from working_dir""";
 
   /** They change nothing about a service that runs, in Docker either. */
-  private static final String REMARKS = "annotations attach develop label_file labels";
+  private static final String REMARKS = "annotations attach develop label_file";
 
   private static final Map<String, BiConsumer<String, Value>> ANSWERS = new HashMap<>();
 

@@ -13,6 +13,7 @@ import vmft.service.Launch;
 import vmft.service.Lifecycle;
 import vmft.service.Lifecycle.Condition;
 import vmft.service.Lifecycle.Dependency;
+import vmft.service.Lifecycle.Heal;
 import vmft.service.Lifecycle.Restart;
 import vmft.service.Mount;
 
@@ -58,17 +59,28 @@ final class LifecycleSection {
     Value restart =
         policy.isMissing() ? service.get("restart") : policy.withLiteral(restartOf(policy));
     String word = restart.textOr("");
+    Restart afterEnd = restart.read(it -> restart(it, word), Restart.DEFAULT);
     return new Lifecycle(
         dependencies,
-        restart.read(it -> restart(it, word), Restart.DEFAULT),
+        afterEnd,
         word.matches("on-failure:\\d{1,9}")
             ? Integer.parseInt(word.substring(word.indexOf(':') + 1))
             : 0,
         service.get("healthcheck").read(LifecycleSection::health, HealthCheck.OF_IMAGE),
+        heal(service, afterEnd, !policy.isMissing()),
         service.get("stop_signal").text(Lifecycle::requireSignal),
         service.get("stop_grace_period").duration(Lifecycle.USUAL.stopTime()),
         service.get("post_start").each(LifecycleSection::hook),
         service.get("pre_stop").each(LifecycleSection::hook));
+  }
+
+  /** Docker's users know the label from autoheal. Swarm heals all services that it may restart. */
+  private static Heal heal(Value service, Restart restart, boolean hasSwarmPolicy) {
+    Value label = service.get("labels").read(Value::pairs, Map.<String, Value>of()).get("autoheal");
+    if (label != null) {
+      return label.flag(true) ? Heal.ALWAYS : Heal.NEVER;
+    }
+    return restart == Restart.NO ? Heal.NEVER : hasSwarmPolicy ? Heal.ALWAYS : Heal.ONCE_HEALTHY;
   }
 
   /** {@code restart: true} needs nothing: a new version of one service restarts all. */

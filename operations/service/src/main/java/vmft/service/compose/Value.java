@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 import vmft.core.Spelling;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
+import vmft.service.Durations;
 import vmft.service.Names;
 
 /**
@@ -28,12 +29,8 @@ import vmft.service.Names;
  * @param content null if the value is missing or null
  */
 record Value(String line, String path, Content content, Scope scope) {
-  private static final Pattern TIME =
-      Pattern.compile("(\\d{1,9}(?:\\.\\d{0,9})?|\\.\\d{1,9})(ns|us|ms|s|m|h|d)");
   private static final Pattern SIZE =
       Pattern.compile("(\\d{1,15}(?:\\.\\d{1,9})?) ?(?:([kmgt])i?)?b?");
-  private static final Map<String, Double> NANOS =
-      Map.of("ns", 1.0, "us", 1e3, "ms", 1e6, "s", 1e9, "m", 60e9, "h", 3600e9, "d", 86_400e9);
 
   /** What Compose takes for a number or a date unless it has quotes. */
   private static final Pattern NUMBER_OR_DATE =
@@ -386,17 +383,12 @@ record Value(String line, String path, Content content, Scope scope) {
     if (isMissing()) {
       return otherwise;
     }
-    String text = text();
-    if (text.isEmpty() || !(text.equals("0") || TIME.matcher(text).replaceAll("").isEmpty())) {
-      report("expected a time such as 10s or 1m30s, found '%s'", text);
+    try {
+      return Durations.parse(text());
+    } catch (IllegalArgumentException e) {
+      report("%s", e.getMessage());
       return otherwise;
     }
-    return Duration.ofNanos(
-        Math.round(
-            TIME.matcher(text)
-                .results()
-                .mapToDouble(it -> Double.parseDouble(it.group(1)) * NANOS.get(it.group(2)))
-                .sum()));
   }
 
   private VmftException unexpected(String expected) {

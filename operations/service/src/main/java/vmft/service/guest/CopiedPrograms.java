@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import vmft.core.VmftException;
+import vmft.service.Application;
 import vmft.service.Mount;
 import vmft.service.Names;
 import vmft.service.Processor;
@@ -20,7 +23,7 @@ import vmft.service.Progress;
 import vmft.service.Service;
 
 /** Finds programs of the host that a service cannot run. In the guest, they would give riddles. */
-final class CopiedPrograms {
+public final class CopiedPrograms {
   /** An ELF file's header, up to its processor. */
   private static final int ELF_START_BYTES = 20;
 
@@ -31,6 +34,28 @@ final class CopiedPrograms {
   private static final int MAX_FILES = 20_000;
 
   private CopiedPrograms() {}
+
+  /** The processors of all programs that {@code --copy} brings. */
+  public static Set<Processor> processors(Application application) {
+    Set<Processor> found = EnumSet.noneOf(Processor.class);
+    for (Service service : application.services()) {
+      for (Mount mount : service.mounts()) {
+        if (mount instanceof Mount.Copy copy) {
+          try (Stream<Path> files = Files.walk(copy.source().toRealPath())) {
+            files
+                .filter(
+                    it ->
+                        Files.isRegularFile(it, LinkOption.NOFOLLOW_LINKS)
+                            && Files.isExecutable(it))
+                .forEach(it -> processorOf(startOf(it)).ifPresent(found::add));
+          } catch (IOException | UncheckedIOException e) {
+            // Packing the files reports what is missing or unreadable.
+          }
+        }
+      }
+    }
+    return found;
+  }
 
   /**
    * Refuses the service's command, and warns about the first other program in each mount.
@@ -44,10 +69,7 @@ final class CopiedPrograms {
             .findFirst()
             .map(Path::of);
     for (Mount mount : service.mounts()) {
-      Path source =
-          mount instanceof Mount.Copy copy
-              ? copy.source()
-              : mount instanceof Mount.Bind bind ? bind.source() : null;
+      Path source = CopiedLinks.sourceOf(mount).orElse(null);
       if (source == null) {
         continue;
       }
@@ -76,8 +98,7 @@ final class CopiedPrograms {
   /** A package may have programs for many processors, so only a command must have a known one. */
   private static Optional<String> problem(Path file, Set<Processor> runnable, boolean isCommand) {
     String start = Files.isRegularFile(file) ? startOf(file) : "";
-    Optional<Processor> found =
-        Stream.of(Processor.values()).filter(it -> start.matches(HEADERS.get(it))).findFirst();
+    Optional<Processor> found = processorOf(start);
     if (found.isPresent()
         ? runnable.contains(found.get())
         : !isCommand || !start.startsWith("7f454c46")) {
@@ -90,6 +111,10 @@ final class CopiedPrograms {
                 found.map(Processor::toString).orElse("another processor"),
                 Collections.min(runnable).platform(),
                 found.map(it -> ", or use --arch " + it).orElse("")));
+  }
+
+  private static Optional<Processor> processorOf(String start) {
+    return Stream.of(Processor.values()).filter(it -> start.matches(HEADERS.get(it))).findFirst();
   }
 
   private static String startOf(Path file) {

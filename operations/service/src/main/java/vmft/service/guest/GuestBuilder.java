@@ -90,6 +90,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     for (Service service : application.services()) {
       CopiedPrograms.check(
           service, translates ? Set.of(Processor.values()) : Set.of(processor), progress);
+      CopiedLinks.check(service.mounts(), progress);
     }
     progress.note(found.choice().line(name, translates, found.allHaveAmd64()));
     for (String service : found.translated()) {

@@ -54,6 +54,7 @@ record Plan(Application application, Map<String, Image> images, Processor machin
         + word("open_input", service.sandbox().openInput())
         + word("shares_processes", service.sandbox().sharesProcesses())
         + word("restart", name(lifecycle.restart()))
+        + word("heal", name(lifecycle.heal()))
         + word("max_restarts", lifecycle.maxRestarts())
         + word("stop_signal_name", signal)
         + word("stop_signal", Lifecycle.numberOf(signal))

@@ -233,6 +233,7 @@ final class Settings {
         + variable("version", isImage && application.routed() ? version(service) : "")
         + variable("more_groups", String.join(" ", sandbox.groups()))
         + variable("environment", options(environment(service)))
+        + variable("zone", environment(service).getOrDefault("TZ", ""))
         + variable("hostname", hostname(service))
         + variable("domain", service.networking().domain().orElse(""))
         + variable("read_only", launch.readOnly())

@@ -327,7 +327,7 @@ final class SettingsTest {
         new Settings(
                 "shop",
                 Processor.RISCV64,
-                Application.of(any.source(), any.launch(), List.of()),
+                Application.of(any.source(), any.launch(), List.of(), HealthCheck.OF_IMAGE),
                 Map.of(Application.ONLY, new Image("digest", Processor.RISCV64, List.of(), FULL)),
                 new ContainerDisk(),
                 line -> {})

@@ -202,11 +202,13 @@ final class SupervisorTest {
         2 launched web
         2 report
         2 -> web running restart 1, after it ran out of memory; give the machine more with --memory
+        2 -> #restarts web 1
         2 -> sleeps
         3 ended web 137 limit
         3 -> say web ran out of memory; raise its limit in the Compose file
         3 report
         3 -> web failed it ran out of memory; raise its limit in the Compose file
+        3 -> #restarts web 1
         3 -> sleeps
         """);
   }
@@ -215,7 +217,7 @@ final class SupervisorTest {
   void failuresCountAfterTheFirstSuccessAndALateCheckFails() throws Exception {
     play(
         """
-        web: {image: ./a, healthcheck: {test: a, interval: 1s, timeout: 1s, retries: 2}}
+        web: {image: ./a, labels: [autoheal=false], healthcheck: {test: a, interval: 1s, timeout: 1s, retries: 2}}
         """,
         """
         0 -> prepare
@@ -243,6 +245,141 @@ final class SupervisorTest {
   }
 
   @Test
+  void serviceThatHangsIsKilledAndRestarted() throws Exception {
+    play(
+        """
+        web: {image: ./a, stop_grace_period: 5s, healthcheck: {test: a, interval: 1s, retries: 1}}
+        """,
+        """
+        0 -> prepare
+        0 prepared web
+        0 -> launch web
+        0 launched web
+        1 -> check web
+        1 checked web 0
+        1 -> say web is healthy
+        2 -> check web
+        2 checked web 1
+        2 -> say web is unhealthy: its health check has failed 1 times; stopping it
+        2 -> signal web 15
+        7 -> say web has not ended 5 s after SIGTERM; killing it
+        7 -> signal web 9
+        7 ended web 137
+        7 -> say web was unhealthy; restarting it in 1 s
+        8 -> launch web
+        8 launched web
+        8 report
+        8 -> web starting restart 1, after it was unhealthy
+        8 -> #restarts web 1
+        """);
+  }
+
+  @Test
+  void serviceThatWasNeverHealthyIsRestartedOnlyOnRequest() throws Exception {
+    play(
+        """
+        asked: {image: ./a, labels: {autoheal: "true"}, healthcheck: {test: a, interval: 1s, retries: 1}}
+        plain: {image: ./a, healthcheck: {test: a, interval: 1s, retries: 1}}
+        swarm: {image: ./a, deploy: {restart_policy: {condition: any}}, healthcheck: {test: a, interval: 1s, retries: 1}}
+        """,
+        """
+        0 -> prepare
+        0 prepared asked
+        0 -> launch asked
+        0 prepared plain
+        0 -> launch plain
+        0 prepared swarm
+        0 -> launch swarm
+        0 launched asked
+        0 launched plain
+        0 launched swarm
+        1 -> check asked
+        1 -> check plain
+        1 -> check swarm
+        11 checked asked 1
+        11 -> say asked is unhealthy: its health check has failed 1 times; stopping it
+        11 -> signal asked 15
+        11 checked plain 1
+        11 -> say plain is unhealthy: its health check has failed 1 times
+        11 checked swarm 1
+        11 -> say swarm is unhealthy: its health check has failed 1 times; stopping it
+        11 -> signal swarm 15
+        """);
+  }
+
+  @Test
+  void restartStopsInTheOppositeOrderAndStartsAsABootDoes() throws Exception {
+    play(
+        """
+        db: {image: ./a, restart: "no"}
+        web: {image: ./a, depends_on: [db]}
+        """,
+        """
+        0 -> prepare
+        0 prepared db
+        0 -> launch db
+        0 prepared web
+        0 launched db
+        0 -> launch web
+        0 launched web
+        5 restart db
+        5 -> say db restarts, as an operator has asked
+        5 restart web
+        5 -> say web restarts, as an operator has asked
+        5 time
+        5 -> signal web 15
+        6 ended web 143
+        6 -> signal db 15
+        6 report
+        6 -> db waiting for its container to stop
+        6 -> web waiting for db to be started
+        7 ended db 0
+        7 -> launch db
+        8 launched db
+        8 -> launch web
+        8 launched web
+        8 report
+        8 -> db running
+        8 -> web running
+        8 -> sleeps
+        """);
+  }
+
+  @Test
+  void stopDuringARestartKeepsBothDeadlinesAndStartsNothing() throws Exception {
+    play(
+        """
+        db: {image: ./a, stop_grace_period: 2s}
+        web: {image: ./a, depends_on: [db]}
+        """,
+        """
+        0 -> prepare
+        0 prepared db
+        0 -> launch db
+        0 prepared web
+        0 launched db
+        0 -> launch web
+        0 launched web
+        5 restart db
+        5 -> say db restarts, as an operator has asked
+        5 time
+        5 -> signal db 15
+        6 stop
+        6 -> signal web 15
+        7 -> say db has not ended 2 s after SIGTERM; killing it
+        7 -> signal db 9
+        7 ended db 137
+        7 -> say db exited with 137
+        7 report
+        7 -> db stopped
+        7 -> web running
+        8 ended web 0
+        8 -> say web exited with 0
+        8 -> power-off
+        """);
+  }
+
+  @Test
   void checkOfAnEarlierContainerDoesNotCount() throws Exception {
     play(
         """
@@ -261,6 +398,7 @@ final class SupervisorTest {
         2 checked web 0
         2 report
         2 -> web starting restart 1, after it exited with 1
+        2 -> #restarts web 1
         """);
   }
 

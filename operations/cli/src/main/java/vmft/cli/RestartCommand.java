@@ -1,0 +1,146 @@
+package vmft.cli;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import vmft.channel.HostAndPort;
+import vmft.control.ControlSocket;
+import vmft.control.ReplicaReport;
+import vmft.control.ReplicaRequest;
+import vmft.core.Failure;
+import vmft.core.Program;
+import vmft.core.VmftException;
+import vmft.find.FoundMachine;
+import vmft.find.Machines;
+import vmft.host.commands.ListedRoute;
+import vmft.host.commands.ServiceOperator;
+import vmft.host.records.Blueprint;
+import vmft.mail.GuestCommand;
+import vmft.run.Orders;
+
+@Command(
+    name = "restart",
+    description = {
+      "Restart the services of a machine, or reset it.",
+      "",
+      "The services stop as with '${vmft} stop', and start in the order of their dependencies. The machine stays protected."
+    })
+final class RestartCommand extends Subcommand {
+  /** Timeout for the replica to take the order. */
+  private static final Duration ORDER_TIMEOUT = Duration.ofSeconds(15);
+
+  @Parameters(index = "0", paramLabel = "NAME", description = "Name of the machine.")
+  private String name;
+
+  @Option(
+      names = "--service",
+      paramLabel = "SERVICE",
+      description = "Restart only this service of the Compose file.")
+  private String service;
+
+  @Option(
+      names = "--hard",
+      description =
+          "Press the reset button, for any guest. It loses its memory, and what it has not flushed to its disk.")
+  private boolean hard;
+
+  @Mixin private TlsOptions tls;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (hard && service != null) {
+      throw VmftException.badInput("--hard resets the whole machine; leave --service out");
+    }
+    Machines machines = tls.machines(this::note);
+    FoundMachine machine = machines.findExact(name);
+    if (hard) {
+      reset(machine);
+    } else {
+      restartServices(machine, machines);
+    }
+    if (machine.checkup().filter(it -> it.machine().has(Blueprint::hasServices)).isPresent()) {
+      return ListedHosts.with(
+          machine.list().tls(),
+          registry -> {
+            // Only the new boot answers this, and it reports its services before that.
+            var unused =
+                GuestCommand.output(
+                    new ListedRoute(registry, machine.name()), List.of("machine", "true"));
+            new ServiceOperator(registry, machine.name(), this::note).awaitServices(false);
+            println(machine.name() + " has restarted.");
+            return ExitStatus.OK.code();
+          });
+    }
+    println(machine.name() + " restarts.");
+    return ExitStatus.OK.code();
+  }
+
+  private void reset(FoundMachine machine) {
+    ReplicaReport live = machine.live();
+    ReplicaRequest order = new ReplicaRequest(ReplicaRequest.Kind.RESET, null);
+    String obstacle;
+    try {
+      ReplicaReport answer =
+          machine.checkup().isEmpty()
+              ? ControlSocket.ask(live.process(), order, ORDER_TIMEOUT)
+              : Orders.give(
+                  HostAndPort.parse(live.address()),
+                  machine.list().tls(),
+                  machine.list().hosts().orElseThrow().machine(machine.name()),
+                  order,
+                  ORDER_TIMEOUT);
+      obstacle = answer.obstacle();
+    } catch (IOException e) {
+      throw new VmftException(
+          Failure.UNREACHABLE, "cannot reset %s: %s".formatted(name, e.getMessage()), e);
+    }
+    if (obstacle != null) {
+      throw new VmftException(Failure.FAILED, "%s is unchanged: %s".formatted(name, obstacle));
+    }
+  }
+
+  private void restartServices(FoundMachine machine, Machines machines)
+      throws InterruptedException {
+    String hardWay =
+        Program.named("; to reset the machine: ./vmft restart %s --hard").formatted(name);
+    boolean hasServices =
+        machine.checkup().filter(it -> it.machine().has(Blueprint::hasServices)).isPresent();
+    var report = machine.live().services();
+    if (report == null && !hasServices) {
+      throw VmftException.badInput("%s has no services%s", name, hardWay);
+    }
+    if (report == null || report.isStale()) {
+      throw new VmftException(
+          Failure.UNREACHABLE,
+          "the guest of %s is booting or does not answer%s".formatted(name, hardWay));
+    }
+    List<String> names = report.services().stream().map(it -> it.name()).toList();
+    if (service != null && !names.contains(service)) {
+      throw VmftException.badInput(
+          "%s has no service '%s'; choose one of %s", name, service, String.join(", ", names));
+    }
+    List<String> request = service == null ? List.of("restart") : List.of("restart", service);
+    var unused =
+        new ServiceAccess(machine.id(), null, true, machines)
+            .with(
+                (route, none) -> {
+                  try {
+                    if (GuestCommand.output(route, request).startsWith("taken")) {
+                      return ExitStatus.OK.code();
+                    }
+                  } catch (IOException e) {
+                    throw new VmftException(
+                        Failure.UNREACHABLE, name + ": " + e.getMessage() + hardWay, e);
+                  }
+                  throw new VmftException(
+                      Failure.FAILED,
+                      Program.named(
+                              "%s has a guest of release 1.2 or earlier, which cannot restart services; repeat its ./vmft up, or use ./vmft stop and start")
+                          .formatted(name));
+                });
+  }
+}
