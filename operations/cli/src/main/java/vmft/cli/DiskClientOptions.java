@@ -77,8 +77,7 @@ final class DiskClientOptions {
   private boolean isMachine(String word) {
     return Records.MACHINE_NAME.matcher(word).matches()
         && !word.contains(".")
-        && (LocalMachine.named(word).exists()
-            || machines().list().fleet().filter(it -> it.names().contains(word)).isPresent());
+        && (LocalMachine.named(word).exists() || machines().list().has(word));
   }
 
   private Machines machines() {
@@ -111,7 +110,9 @@ final class DiskClientOptions {
       }
       return local.volume()::openChecked;
     }
-    if (local == null && ThisHost.list(tls.settings()).isEmpty()) {
+    if (local == null
+        && ThisHost.list(tls.settings()).isEmpty()
+        && machines().all().machines().stream().noneMatch(it -> it.id().startsWith(word))) {
       return source(word, contexts);
     }
     FoundMachine found = machines().findExact(word);

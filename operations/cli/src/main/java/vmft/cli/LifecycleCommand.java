@@ -45,10 +45,17 @@ abstract class LifecycleCommand extends Subcommand {
   /** The same for a machine of this computer, whose hosts run only while it does. */
   abstract String onThisComputer(LocalMachine machine) throws IOException, InterruptedException;
 
+  boolean deletesData() {
+    return false;
+  }
+
   @Override
   public Integer call() throws InterruptedException {
     ListedHosts.requireName(MachineId.displayName(name));
     Machines machines = tls.machines(this::note);
+    if (deletesData()) {
+      machines.requireNoNamesake(name);
+    }
     Optional<LocalMachine> local = machines.folder(name);
     String line;
     if (local.isPresent()) {
@@ -304,6 +311,11 @@ abstract class LifecycleCommand extends Subcommand {
   static final class Remove extends LifecycleCommand {
     @Option(names = "--discard", description = "Delete its volume and its saved memory, too.")
     private boolean discards;
+
+    @Override
+    boolean deletesData() {
+      return discards;
+    }
 
     @Override
     String change(Registry registry, String machine, Consumer<String> notes)

@@ -57,6 +57,9 @@ public final class OptionGroups implements IHelpSectionRenderer {
           "--backups",
           "--durable");
 
+  /** Usual options that {@code protect} does not explain, since they are for several hosts. */
+  private static final Set<String> FOR_CLUSTERS = Set.of("--address", "--backups");
+
   private final boolean explainsAll;
 
   OptionGroups(boolean explainsAll) {
@@ -100,7 +103,7 @@ public final class OptionGroups implements IHelpSectionRenderer {
               for (OptionSpec option : options) {
                 if (explainsAll) {
                   layout.addOption(option, help.parameterLabelRenderer());
-                } else if (USUAL.contains(option.longestName())) {
+                } else if (isUsual(option.longestName(), help.commandSpec())) {
                   layout.addOption(shortened(option), help.parameterLabelRenderer());
                 } else if (!option.usageHelp() && !option.versionHelp()) {
                   further.add(option.longestName());
@@ -117,6 +120,11 @@ public final class OptionGroups implements IHelpSectionRenderer {
           .append(String.join(" ", further).replaceAll("(.{1,77})( |$)", "  $1\n"));
     }
     return text.toString();
+  }
+
+  private static boolean isUsual(String option, CommandSpec command) {
+    return USUAL.contains(option)
+        && !(command.name().equals("protect") && FOR_CLUSTERS.contains(option));
   }
 
   /** The option with only the first sentence of its description. */

@@ -33,16 +33,17 @@ final class PsCommand extends Subcommand {
     Machines.Selection all = tls.machines(this::note).all();
     for (FoundMachine machine : all.machines()) {
       if (machine instanceof FoundMachine.Local local && !local.hasHosts()) {
-        add(local.name(), local.level().name());
+        add(all.nameOf(local), local.level().name());
       }
     }
     for (FoundMachine machine : all.machines()) {
       if (machine.checkup().isPresent()) {
-        add(machine.requireCheckup(), machine.list().fleet().orElseThrow());
+        add(all.nameOf(machine), machine.requireCheckup(), machine.list().fleet().orElseThrow());
       } else if (machine.hasHosts()) {
-        MachineReport.of(machine.here().get()).forEach(it -> add(it.name(), "UNKNOWN"));
+        MachineReport.of(machine.here().get()).forEach(it -> add(all.nameOf(machine), "UNKNOWN"));
       } else if (machine instanceof FoundMachine.ByHand) {
-        MachineReport.of(machine.here().get()).forEach(it -> add(it.name(), levelOf(it).name()));
+        MachineReport.of(machine.here().get())
+            .forEach(it -> add(all.nameOf(machine), levelOf(it).name()));
       }
     }
     println(table);
@@ -64,11 +65,11 @@ final class PsCommand extends Subcommand {
     table.add(name, state, "", "", "", "", "");
   }
 
-  private void add(Checkup checkup, Fleet fleet) {
+  private void add(String name, Checkup checkup, Fleet fleet) {
     MachineRecord machine = checkup.machine();
     boolean runs = checkup.holder().isPresent();
     table.add(
-        machine.name(),
+        name,
         checkup.health().level().name(),
         runs ? machine.holder().host() : "",
         String.join(",", checkup.backups().keySet()),

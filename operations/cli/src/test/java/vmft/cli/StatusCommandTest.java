@@ -136,7 +136,7 @@ class StatusCommandTest {
                   vmft("stop", "lone"),
                   vmft("remove", "lone", "--discard"),
                   vmft("exec", "lone", "true")))
-          .allMatch(it -> it.contains("needs the whole name, as in lonely"));
+          .allMatch(it -> it.contains("needs the whole name. Machines: lonely"));
     }
   }
 

@@ -33,6 +33,11 @@ public sealed interface FoundMachine {
     return list().hosts().isPresent();
   }
 
+  /** Whether its hosts run, or a replica on this computer does. */
+  default boolean isUp() {
+    return hasHosts() || !here().get().isEmpty();
+  }
+
   /** Its record and its health; empty unless its hosts have answered. */
   default Optional<Checkup> checkup() {
     return list().checkups().stream().filter(it -> it.machine().name().equals(name())).findFirst();

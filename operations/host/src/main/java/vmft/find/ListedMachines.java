@@ -22,6 +22,11 @@ public record ListedMachines(
     List<Checkup> checkups,
     Optional<String> failure) {
 
+  /** Whether the arbiter has answered, and has a machine with this name, given without hash. */
+  public boolean has(String name) {
+    return fleet.filter(it -> it.names().contains(name)).isPresent();
+  }
+
   static ListedMachines none(TlsSettings tls) {
     return new ListedMachines(tls, Optional.empty(), Optional.empty(), List.of(), Optional.empty());
   }

@@ -57,6 +57,12 @@ public record Machines(
       return lists.flatMap(it -> it.failure().stream()).distinct().toList();
     }
 
+    /** What a user must type for one of them: its id, if an earlier one has the same name. */
+    public String nameOf(FoundMachine machine) {
+      var first = machines.stream().filter(it -> it.name().equals(machine.name())).findFirst();
+      return first.equals(Optional.of(machine)) ? machine.name() : machine.id();
+    }
+
     private List<String> names() {
       return Names.shown(machines.stream().map(FoundMachine::id).toList());
     }
@@ -69,10 +75,17 @@ public record Machines(
           "the name of the machine is empty. Machines: " + line(all().names()));
     }
     Selection found = select(name);
-    requireUnique(name, found.names());
-    FoundMachine machine = found.machines.get(0);
-    if (found.list.failure().isPresent() && !machine.hasHosts() && machine.here().get().isEmpty()) {
-      throw unknown(name, found.list, List::of); // the name may mean a machine of the list
+    List<FoundMachine> best =
+        Names.prefer(found.machines, List.of(it -> isOfList(it.id()), FoundMachine::isUp));
+    requireUnique(name, new Selection(best, found.list).names());
+    FoundMachine machine = best.get(0);
+    if (found.list.failure().isPresent() && !isOfList(machine.id()) && !name.equals(machine.id())) {
+      if (!machine.isUp()) {
+        throw unknown(name, found.list, List::of); // the name may mean a machine of the list
+      }
+      notes.accept(
+          "WARNING: the list of hosts does not answer, so '%s' means %s on this computer"
+              .formatted(name, machine.id()));
     }
     return machine;
   }
@@ -82,8 +95,8 @@ public record Machines(
     FoundMachine machine = find(name);
     if (!Names.isWhole(name, machine.id())) {
       throw VmftException.badInput(
-          "no machine named '%s'; this command needs the whole name, as in %s",
-          name, machine.name());
+          "no machine named '%s'; this command needs the whole name. Machines: %s",
+          name, line(all().names()));
     }
     return machine;
   }
@@ -103,20 +116,41 @@ public record Machines(
 
   /**
    * The folder that this whole name means: of a machine on one computer, of {@code vmft run}, or of
-   * a mere volume. Empty while the list of hosts does not answer. Asks only if the folder exists.
+   * a mere volume. Asks the list of hosts only if the folder exists and the name has no hash.
    */
   public Optional<LocalMachine> folder(String name) {
     LocalMachine folder = LocalMachine.named(MachineId.displayName(name));
-    if (!folder.exists()) {
+    if (!folder.exists() || isOfList(name)) {
       return Optional.empty();
     }
-    Selection found = search(name);
-    var whole = found.machines.stream().filter(it -> Names.isWhole(name, it.id())).findFirst();
-    boolean isMeant =
-        whole
-            .map(it -> it instanceof Local || (it instanceof ByHand && isRun(folder)))
-            .orElse(name.equals(folder.name()));
-    return Optional.of(folder).filter(it -> isMeant && found.list.failure().isEmpty());
+    Optional<String> id = idOf(folder);
+    if (!name.equals(folder.name())) {
+      return Optional.of(folder)
+          .filter(it -> isRun(it) ? replicaOf(name).isPresent() : id.equals(Optional.of(name)));
+    }
+    ListedMachines list = list();
+    if (list.failure().isPresent()) {
+      String advice = id.map(it -> ". For the machine on this computer, type " + it).orElse("");
+      throw new VmftException(Failure.UNREACHABLE, list.failure().get() + advice);
+    } else if (list.has(name)) {
+      id.ifPresent(this::noteNamesake);
+      return Optional.empty();
+    }
+    return Optional.of(folder)
+        .filter(it -> id.isPresent() || isRun(it) || replicaOf(name).isEmpty());
+  }
+
+  /**
+   * Refuses a name without hash that a machine of the list and one on this computer have. For
+   * commands that delete data, because advice about either machine shows no hash.
+   */
+  public void requireNoNamesake(String name) {
+    Optional<String> id = idOf(LocalMachine.named(MachineId.displayName(name)));
+    if (id.isPresent() && name.equals(MachineId.displayName(name)) && list().has(name)) {
+      throw VmftException.badInput(
+          "two machines are named '%s'; type %s for that on the list of hosts, or %s for that on this computer",
+          name, ThisHost.hosts(tls).machine(name).name(), id.get());
+    }
   }
 
   /** The name under which the list of hosts would have a machine: without their own hash. */
@@ -145,8 +179,10 @@ public record Machines(
             : list.fleet().map(it -> ids(list.hosts().orElseThrow(), it)).orElse(List.of());
     Map<String, LocalMachine> local = new LinkedHashMap<>();
     for (LocalMachine folder : LocalMachine.all()) {
-      if (folder.exists() && !isRun(folder)) {
-        folder.hosts().ifPresent(it -> local.put(it.machine(folder.name()).name(), folder));
+      Optional<String> id = idOf(folder);
+      id.ifPresent(it -> local.put(it, folder));
+      if (folder.name().startsWith(name) && list.has(folder.name())) {
+        id.ifPresent(this::noteNamesake);
       }
     }
     List<FoundMachine> found = new ArrayList<>();
@@ -197,6 +233,19 @@ public record Machines(
   private boolean isOfList(String id) {
     String name = MachineId.displayName(id);
     return ThisHost.list(tls).filter(it -> it.machine(name).name().equals(id)).isPresent();
+  }
+
+  private void noteNamesake(String id) {
+    notes.accept(
+        "'%s' means the machine on the list of hosts. For that on this computer, type %s"
+            .formatted(MachineId.displayName(id), id));
+  }
+
+  /** The id of the machine on one computer that has this folder, if there is one. */
+  private static Optional<String> idOf(LocalMachine folder) {
+    return folder.exists() && !isRun(folder)
+        ? folder.hosts().map(it -> it.machine(folder.name()).name())
+        : Optional.empty();
   }
 
   /** Whether a machine that was started by hand has the folder now. */

@@ -2,6 +2,7 @@ package vmft.find;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import vmft.core.MachineId;
 
@@ -23,6 +24,12 @@ final class Names {
     }
     var all = kinds.stream().flatMap(it -> it.get().stream());
     return all.filter(id -> id.startsWith(name)).distinct().toList();
+  }
+
+  /** The candidates that meet the first wish that any of them meets; otherwise all. */
+  static <T> List<T> prefer(List<T> candidates, List<Predicate<T>> wishes) {
+    var met = wishes.stream().map(wish -> candidates.stream().filter(wish).toList());
+    return met.filter(it -> !it.isEmpty()).findFirst().orElse(candidates);
   }
 
   static boolean isWhole(String name, String id) {

@@ -57,6 +57,14 @@ class NamesTest {
     assertThat(Names.shown(List.of(KV, OTHER_KV))).containsExactly(KV, OTHER_KV);
   }
 
+  @Test
+  void firstWishThatAnyCandidateMeetsDecides() {
+    List<String> all = List.of(KV, OTHER_KV, KV_2);
+    assertThat(Names.prefer(all, List.of(KV_2::equals, KV::equals))).containsExactly(KV_2);
+    assertThat(Names.prefer(all, List.of("web"::equals, KV::equals))).containsExactly(KV);
+    assertThat(Names.prefer(all, List.of("web"::equals))).isEqualTo(all);
+  }
+
   private static List<String> select(String name, List<String> first, List<String> second) {
     return Names.select(name, List.of(() -> first, () -> second));
   }
