@@ -33,7 +33,7 @@ class ServiceOptionsTest {
       run shop --file missing.yaml -- true                | a command cannot be combined with --file
       run shop --kernel pom.xml -- true                   | --kernel cannot be combined with a service
       run shop --env KEY=hush -- true | repeat all its options
-      run shop --copy /bin:/b -- /b/true | is built for amd64, and the machine needs linux/riscv64
+      run shop --arch riscv64 --copy /bin:/b -- /b/true | is built for amd64, and the machine needs linux/riscv64
       up shop --change-arch --package sl -- true | --change-arch needs --arch
       run shop --copy .:/s -- /s/pom.xml | is not executable
       run hello --volume /data:1G                         | --volume needs a service
