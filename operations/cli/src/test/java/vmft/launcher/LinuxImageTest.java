@@ -468,6 +468,7 @@ class LinuxImageTest {
             "mosquitto_sub",
             "mmdebstrap",
             "systemd-nspawn",
+            "promtool",
             "docker-registry",
             "ssh",
             "python3",

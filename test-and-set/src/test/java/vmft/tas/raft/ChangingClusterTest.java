@@ -319,7 +319,7 @@ class ChangingClusterTest {
     start("a");
     awaitReady("a");
     kill("b");
-    assertThat(claim(client, term, "old")).isEqualTo(LOST);
+    assertThat(claim(client, term, "old")).as("notes: %s", notes).isEqualTo(LOST);
     assertThat(claim(client, term, "new")).isEqualTo(WON);
   }
 
