@@ -197,7 +197,19 @@ class EmbeddingTest {
     private static long[] use() throws IOException {
       long pages = Long.parseLong(firstLine("/proc/self/statm").split(" ", 2)[0]);
       try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
-        return new long[] {pages, mappings("memfd:vmft"), descriptors.count()};
+        return new long[] {
+          pages, mappings("memfd:vmft"), descriptors.filter(Program::isLasting).count()
+        };
+      }
+    }
+
+    /** Whether a descriptor is not one with which the JVM's threads briefly read their limits. */
+    private static boolean isLasting(Path descriptor) {
+      try {
+        Path file = Files.readSymbolicLink(descriptor);
+        return !file.startsWith("/sys/fs/cgroup") && !file.startsWith("/proc/meminfo");
+      } catch (IOException e) {
+        return false; // closed since the listing
       }
     }
 
