@@ -30,7 +30,7 @@ final class Lateness {
   private static final int SLOW_SECONDS = 15;
 
   /** The shortest silence that counts as an outage. */
-  private static final long OUTAGE = TimeUnit.SECONDS.toNanos(2);
+  private static final long MIN_OUTAGE = TimeUnit.SECONDS.toNanos(2);
 
   /** How long a backup counts as slow after a repeated outage. */
   private static final long OUTAGE_MEMORY = TimeUnit.MINUTES.toNanos(5);
@@ -94,7 +94,7 @@ final class Lateness {
   void onTurn(
       long now, long roundTrip, boolean slowsGuest, LogPosition ownStoreEnd, long earlierSilence) {
     silentFor += Math.min(now - lastTurn, longestGap);
-    if (silentFor >= OUTAGE && earlierSilence >= OUTAGE) {
+    if (silentFor >= MIN_OUTAGE && earlierSilence >= MIN_OUTAGE) {
       distrustedUntil = now + OUTAGE_MEMORY;
     }
     if (timed == null || timed.isAtLeast(ownStoreEnd)) {

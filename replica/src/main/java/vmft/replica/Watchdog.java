@@ -39,8 +39,11 @@ public final class Watchdog {
   /** The silence after which a guest is dead. It reports once a second. */
   static final long SILENCE_LIMIT = 60 * SECOND;
 
-  /** The same until the first report after a reset. */
+  /** The limit for silence until the first report after a reset. */
   static final long BOOT_LIMIT = 3 * SILENCE_LIMIT;
+
+  /** The silence after which frames are searched for data, so that a healthy guest does not pay. */
+  private static final long REPORT_OVERDUE = 2 * SECOND;
 
   /**
    * The most time that one instruction counts for. A slower host makes the watchdog wait longer.
@@ -60,11 +63,11 @@ public final class Watchdog {
 
   /**
    * The pause before a reset doubles from a second to this, until a guest lives for {@link
-   * #STABLE}.
+   * #STABLE_LIFETIME}.
    */
   private static final long MAX_PAUSE = 120 * SECOND;
 
-  private static final long STABLE = 600 * SECOND;
+  private static final long STABLE_LIFETIME = 600 * SECOND;
 
   private static final Pattern PANIC =
       Pattern.compile("---\\[ end Kernel panic - not syncing: (.*) ]---$");
@@ -177,7 +180,7 @@ public final class Watchdog {
       silence = 0;
       limit = SILENCE_LIMIT;
       panic = null;
-    } else if (silence > 2 * SECOND && carriesData(data)) {
+    } else if (silence > REPORT_OVERDUE && carriesData(data)) {
       silence = 0; // a kernel sends handshakes and ARP without any service
     }
   }
@@ -244,7 +247,7 @@ public final class Watchdog {
   }
 
   private void die(String cause, long now) {
-    boolean diesAgain = pause > 0 && now - bootedAt < STABLE;
+    boolean diesAgain = pause > 0 && now - bootedAt < STABLE_LIFETIME;
     pause = rules.cure == Cure.POWER_OFF ? 0 : diesAgain ? Math.min(2 * pause, MAX_PAUSE) : SECOND;
     isDead = true;
     cureAt = now + pause;

@@ -59,7 +59,9 @@ final class ConsoleTarget implements AutoCloseable {
     }
   }
 
-  /** Without hosts, a new backup takes the address of the replica that it replaces. */
+  /**
+   * The consoles of a machine. Without hosts, a new backup takes the address of the old replica.
+   */
   private static ConsoleTarget of(FoundMachine machine) {
     var replicas =
         machine.hasHosts() ? machine.requireCheckup().replicas() : machine.here().get().stream();

@@ -13,7 +13,7 @@ import vmft.tls.TlsSettings;
 final class MachinePast {
   private MachinePast() {}
 
-  /** With the whole name, a store of the list needs no other host. */
+  /** The recorded past of a machine. For a whole name, this host's store answers alone. */
   static FlightRecorder of(Machines machines, String name) throws InterruptedException {
     Function<String, Optional<MachineRecord>> arbiter =
         it -> machines.list().fleet().map(fleet -> fleet.machine(it));

@@ -40,10 +40,9 @@ final class PsCommand extends Subcommand {
       if (machine.checkup().isPresent()) {
         add(all.nameOf(machine), machine.requireCheckup(), machine.list().fleet().orElseThrow());
       } else if (machine.hasHosts()) {
-        MachineReport.of(machine.here().get()).forEach(it -> add(all.nameOf(machine), "UNKNOWN"));
+        MachineReport.of(machine.here().get()).forEach(it -> add(it.name(), "UNKNOWN"));
       } else if (machine instanceof FoundMachine.ByHand) {
-        MachineReport.of(machine.here().get())
-            .forEach(it -> add(all.nameOf(machine), levelOf(it).name()));
+        MachineReport.of(machine.here().get()).forEach(it -> add(it.name(), levelOf(it).name()));
       }
     }
     println(table);

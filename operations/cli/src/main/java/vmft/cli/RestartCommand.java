@@ -62,7 +62,7 @@ final class RestartCommand extends Subcommand {
     } else {
       restartServices(machine, machines);
     }
-    if (machine.checkup().filter(it -> it.machine().has(Blueprint::hasServices)).isPresent()) {
+    if (hasServices(machine)) {
       return ListedHosts.with(
           machine.list().tls(),
           registry -> {
@@ -77,6 +77,10 @@ final class RestartCommand extends Subcommand {
     }
     println(machine.name() + " restarts.");
     return ExitStatus.OK.code();
+  }
+
+  private static boolean hasServices(FoundMachine machine) {
+    return machine.checkup().filter(it -> it.machine().has(Blueprint::hasServices)).isPresent();
   }
 
   private void reset(FoundMachine machine) {
@@ -107,10 +111,8 @@ final class RestartCommand extends Subcommand {
       throws InterruptedException {
     String hardWay =
         Program.named("; to reset the machine: ./vmft restart %s --hard").formatted(name);
-    boolean hasServices =
-        machine.checkup().filter(it -> it.machine().has(Blueprint::hasServices)).isPresent();
     var report = machine.live().services();
-    if (report == null && !hasServices) {
+    if (report == null && !hasServices(machine)) {
       throw VmftException.badInput("%s has no services%s", name, hardWay);
     }
     if (report == null || report.isStale()) {

@@ -121,7 +121,7 @@ final class StatusCommand extends Subcommand {
     }
   }
 
-  /** Only replicas on this host have a process here. */
+  /** The report as this host shows it: only a replica on this host has a process. */
   private static ReplicaReport seenHere(ReplicaReport replica, FoundMachine machine) {
     return machine.here().get().stream().anyMatch(replica::isSameAs)
         ? replica

@@ -126,6 +126,14 @@ class StatusCommandTest {
   }
 
   @Test
+  void psShowsTheHashOfAMachineThatWasStartedByHand() throws IOException {
+    String id = MachineId.create("same").name();
+    try (ControlSocket socket = listen(id)) {
+      assertThat(vmft("ps")).containsPattern(id + " +PROTECTED");
+    }
+  }
+
+  @Test
   void beginningOfANameDestroysNothing() throws IOException {
     try (ControlSocket socket = listen("lonely")) {
       for (String saves : List.of("snapshot", "suspend")) {

@@ -90,7 +90,7 @@ public record Machines(
     return machine;
   }
 
-  /** As {@link #find}, but refuses a beginning. For commands that stop, delete or overwrite. */
+  /** The one machine with this whole name. For commands that stop, delete or overwrite. */
   public FoundMachine findExact(String name) {
     FoundMachine machine = find(name);
     if (!Names.isWhole(name, machine.id())) {

@@ -211,7 +211,7 @@ public final class EmbeddedHosts implements AutoCloseable {
     admitted = processes;
   }
 
-  /** From now on, services boot before their backup joins; see {@link Placement#isHeadStart}. */
+  /** Lets services boot before their backup joins; see {@link Placement#isHeadStart}. */
   public void giveHeadStart() {
     headStart = true;
   }

@@ -58,7 +58,7 @@ public record Lifecycle(
   /** Whether a service is restarted when it is unhealthy. */
   public enum Heal {
     NEVER,
-    /** Only after it has been healthy. Until then, its check may simply be wrong. */
+    /** Restarts a service that has been healthy before. Until then, its check may be wrong. */
     ONCE_HEALTHY,
     ALWAYS
   }
