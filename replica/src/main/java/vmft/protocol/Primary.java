@@ -88,10 +88,10 @@ final class Primary extends WithBackup {
           backup.aloneReachesDisk(live.diskReachable(), now)
               || (live.diskSick && backup.obstacle() == Obstacle.NONE);
     }
-    if (change != null || live.offReason != null || now < live.nextOwnPlanAt) {
+    if (change != null || now < live.nextOwnPlanAt) {
       return;
     }
-    if (clientsLost || diskLost) {
+    if (live.offReason == null && (clientsLost || diskLost)) {
       String what = clientsLost ? "the clients' network" : "the disk";
       plan(PlannedChange.Kind.HAND_OVER, best(), "its host has lost " + what, true);
     } else {
@@ -115,7 +115,8 @@ final class Primary extends WithBackup {
     if (change == null) {
       return;
     }
-    if (live.offReason != null) {
+    // The last outputs of a machine that is off would wait for a stuck backup for ever.
+    if (live.offReason != null && change.kind() != PlannedChange.Kind.DROP_STUCK) {
       decide(Optional.of(new Objection(Objection.Cause.MACHINE_OFF, live.offReason)));
       return;
     }
