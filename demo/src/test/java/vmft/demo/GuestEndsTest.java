@@ -3,10 +3,13 @@ package vmft.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -15,6 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.cluster.ConsoleProcess;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
+import vmft.control.ControlSocket;
+import vmft.control.GuestDeath;
+import vmft.control.ReplicaRequest;
 import vmft.event.Event;
 import vmft.replica.Milestone;
 
@@ -62,6 +68,39 @@ class GuestEndsTest {
       assertThat(dump).element(1).asString().contains("supervisor mode", " instructions");
       assertThat(dump).anyMatch(line -> line.contains("ra   "));
       assertThat(crashReport(pair.backup())).isEqualTo(dump);
+    }
+  }
+
+  /** A guest with an initrd counts as Linux. */
+  @Test
+  void crashedLinuxBootsAgainOnBothReplicasAndItsBackupKnowsWhy() throws Exception {
+    Path initrd = Files.writeString(folder.resolve("initrd"), "unused");
+    String[] options =
+        Stream.concat(Stream.of(OPTIONS), Stream.of("--initrd=" + initrd)).toArray(String[]::new);
+    try (Pair pair = cluster.startPair("monitor", options);
+        ConsoleProcess console = open(pair)) {
+      long before = console.count();
+      console.type("die");
+      expect(console, before, "monitor: up");
+      ask(console, "one", "monitor: line 1 is one");
+      assertThat(pair.isProtected()).isTrue();
+      TestCluster.await("the backup knows of the death", () -> deathAt(pair.backup()) != null);
+
+      pair.primary().kill();
+      ask(console, "two", "monitor: line 2 is two");
+      assertThat(deathAt(pair.backup()).cause()).contains("it has crashed", "pc 0x0");
+      before = console.count();
+      console.type("die");
+      expect(console, before, "monitor: up");
+      assertThat(deathAt(pair.backup()).number()).isEqualTo(2);
+    }
+  }
+
+  private static GuestDeath deathAt(VmftProcess replica) {
+    try {
+      return ControlSocket.ask(replica.pid(), ReplicaRequest.STATUS, TIMEOUT).death();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

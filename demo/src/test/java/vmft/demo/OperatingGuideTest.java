@@ -71,7 +71,15 @@ class OperatingGuideTest {
   @Tag("campaign")
   void deadGuestsBootAgainAndSlowOnesDoNot() throws Exception {
     buildImage("--parts", "--package", "busybox");
+    buildImage("--parts", "--arch", "amd64", "--package", "busybox");
     followOnHosts("dead-guests.md");
+  }
+
+  @Test
+  @Tag("campaign")
+  void loadThrashingAndAStalledDiskResetNoGuest() throws Exception {
+    buildImage("--parts", "--package", "busybox");
+    followOnHosts("slow-guests.md");
   }
 
   @Test

@@ -350,7 +350,12 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
       throw new IllegalStateException(
           "event: expected count " + count() + ", found " + event.count());
     }
-    if (poweredOff) {
+    if (LogEntry.isRevival(event)) {
+      if (!dead) {
+        throw new IllegalStateException("event: expected a guest that has crashed");
+      }
+      switchOn();
+    } else if (poweredOff) {
       throw new IllegalStateException("event: expected a machine that is on, found powered off");
     }
     atCheckpoint = false;
@@ -376,7 +381,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
       stepEnd = Long.MAX_VALUE;
       switch (control.command()) {
         case POWER_OFF -> poweredOff = true;
-        case RESET -> reset();
+        case RESET, REVIVE -> reset();
         case CHECKPOINT -> engine.dropCaches();
         case NEXT_HART -> harts.endTurn();
         case STEP -> stepEnd = count() + 1;
@@ -419,7 +424,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     return exitCode;
   }
 
-  /** Whether the guest crashed. {@link #stopDetail} explains why. */
+  @Override
   public boolean dead() {
     return dead;
   }
@@ -728,6 +733,10 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     products.restore(checkpoint, in);
     restoreHartsAndDevices(board, in, true);
     observed = false;
+    switchOn();
+  }
+
+  private void switchOn() {
     poweredOff = false;
     dead = false;
     exitCode = 0;

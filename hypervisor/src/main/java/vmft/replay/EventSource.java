@@ -24,6 +24,11 @@ public interface EventSource {
     return false;
   }
 
+  /** Whether the next event resets a guest that has crashed. */
+  default boolean revives() {
+    return false;
+  }
+
   /** The machine stops as soon as it can at this count or later. */
   long limit();
 

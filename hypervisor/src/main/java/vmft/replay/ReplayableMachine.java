@@ -71,8 +71,11 @@ public interface ReplayableMachine {
     return List.of();
   }
 
-  /** Whether the guest or an operator has switched the machine off, or the guest is dead. */
+  /** Whether the guest or an operator has switched the machine off, or it is {@link #dead}. */
   boolean poweredOff();
+
+  /** Whether the guest has crashed. {@link #stopDetail} explains why. */
+  boolean dead();
 
   /** Guest time at which the timer expires, in ticks of 100 ns; -1 if it is not armed. */
   long timerDeadline();

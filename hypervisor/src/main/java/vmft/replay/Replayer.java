@@ -201,14 +201,23 @@ public final class Replayer implements EventSource {
   }
 
   /**
-   * Whether the guest may die in the block that starts where the log ends. An instruction that can
-   * never retire leaves the count unchanged, so that block must be begun.
+   * Whether the guest may die in the block that starts at this entry. An instruction that can never
+   * retire leaves the count unchanged, so that block must be begun.
    */
   private static boolean mayStillDie(LogEntry entry, ReplayableMachine machine) {
-    return entry instanceof PoweredOff
+    return mayFollowCrash(entry)
         && entry.count() == machine.count()
         && !machine.poweredOff()
         && !machine.waiting();
+  }
+
+  private static boolean mayFollowCrash(LogEntry entry) {
+    return entry instanceof PoweredOff || LogEntry.isRevival(entry);
+  }
+
+  @Override
+  public boolean revives() {
+    return LogEntry.isRevival(stops.peekFirst());
   }
 
   /** A machine that needs an event to continue must not be followed by a log without one. */
@@ -258,8 +267,8 @@ public final class Replayer implements EventSource {
   @Override
   public long limit() {
     long limit = horizon;
-    if (stops.peekFirst() instanceof PoweredOff end) {
-      limit = end.count() + 1; // see mayStillDie
+    if (mayFollowCrash(stops.peekFirst())) {
+      limit = stops.peekFirst().count() + 1; // see mayStillDie
     } else if (!stops.isEmpty()) {
       limit = Math.min(limit, stops.peekFirst().count());
     }
@@ -290,7 +299,7 @@ public final class Replayer implements EventSource {
 
   private void checkOutputsMatch(ReplayableMachine machine) {
     if (!expectedOutputs.isEmpty()
-        && (machine.poweredOff()
+        && ((machine.poweredOff() && !revives())
             || expectedOutputs.peekFirst().entry().count() < machine.count())) {
       throw new DivergenceException(
           machine.count(),

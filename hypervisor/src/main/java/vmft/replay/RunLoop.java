@@ -84,6 +84,10 @@ public final class RunLoop {
     beforeRun.run();
     StopReason reason = machine.run(limit);
     events.settle(machine, outputs);
+    if (reason == StopReason.DEAD && events.revives()) {
+      var unused = applyEvents(now); // callers would take a dead machine for the end of the log
+      return Turn.RAN;
+    }
     return switch (reason) {
       case DIVERGED -> throw new DivergenceException(machine.count(), machine.stopDetail());
       case DEAD -> Turn.DEAD;

@@ -231,6 +231,11 @@ public final class ScriptedMachine implements ReplayableMachine {
   }
 
   @Override
+  public boolean dead() {
+    return false;
+  }
+
+  @Override
   public boolean poweredOff() {
     return off;
   }

@@ -183,6 +183,9 @@ public final class FollowerReplica extends Replica {
 
   private void afterReceived(LogEntry entry) {
     milestones.outputs.onLogged(log.lastOutputEnd());
+    if (entry instanceof LogEntry.Control control && control.command() == LogEntry.Command.RESET) {
+      ports.watchdog().ifPresent(it -> it.listener().onResetByPrimary());
+    }
   }
 
   @Override

@@ -131,6 +131,11 @@ public final class LiveReplica extends Replica {
     }
 
     @Override
+    public long diskRequestsMade() {
+      return machine.diskRequestsMade();
+    }
+
+    @Override
     public boolean wasFree() {
       return wasAllowed && machine.diskRequests().isEmpty();
     }
@@ -154,6 +159,7 @@ public final class LiveReplica extends Replica {
   void takeOver(Iterable<Output> unlogged, FollowerDisk followerDisk, long now) {
     loggedFrames.onTakeover(now);
     recordOutputs(unlogged);
+    var unused = reviveIfCrashed(now);
     int resubmitted = disk.takeOver();
     followerDisk.takeUnusedAnswers().forEach(diskHandOver::onAnswer);
     if (resubmitted > 0) {
@@ -426,6 +432,9 @@ public final class LiveReplica extends Replica {
       protocol.onFlushRequested();
     }
     machine.takeNotes().forEach(this::tellOperator);
+    if (reviveIfCrashed(now)) {
+      return true;
+    }
     if (turn == RunLoop.Turn.POWERED_OFF) {
       recorder.recordLastDigest(machine);
       offReason = "the machine was switched off";
@@ -433,6 +442,18 @@ public final class LiveReplica extends Replica {
       offReason = "the guest is dead";
     }
     return turn == RunLoop.Turn.RAN;
+  }
+
+  /** Resets a crashed machine at once, because no snapshot or backup could continue from it. */
+  private boolean reviveIfCrashed(long now) {
+    if (!machine.dead() || watchdog == null || !watchdog.onCrash(machine.stopDetail(), now)) {
+      return false;
+    }
+    LogEntry.Control revival = new LogEntry.Control(machine.count(), Command.REVIVE);
+    record(revival);
+    machine.apply(revival);
+    recorder.settle(machine, this::onOutput);
+    return true;
   }
 
   private void markTime(long now) {

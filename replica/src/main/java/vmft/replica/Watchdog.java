@@ -23,51 +23,39 @@ import vmft.replay.Output;
  *
  * <p>A wrong reset destroys the memory that vmft exists to keep. So the watchdog counts only what
  * the guest was given: its instructions, and time in which it was free to run but idle. A stalled
- * disk, a paused pair and a starved host add nothing. There are two deaths:
+ * disk, a paused pair and a starved host add nothing. There are three deaths:
  *
  * <ul>
  *   <li>A <i>panic</i>: the console ends with the last line of a Linux panic, and the guest then
  *       only spins in its kernel. A program that merely prints such a line is found in user mode,
  *       or lets the guest sleep.
- *   <li><i>Silence</i>: a guest that has reported its services stops doing so, and neither uses its
- *       disk nor sends data to a client.
+ *   <li><i>Silence</i>: a guest with services stops reporting them, and neither uses its disk nor
+ *       sends data to a client.
+ *   <li>A <i>crash</i>: the processor cannot continue, as after a triple fault.
  * </ul>
  */
 public final class Watchdog {
-  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
-
   /** The silence after which a guest is dead. It reports once a second. */
-  static final long SILENCE_LIMIT = 60 * SECOND;
+  private static final long SILENCE_SECONDS = 60;
 
-  /** The limit for silence until the first report after a reset. */
-  static final long BOOT_LIMIT = 3 * SILENCE_LIMIT;
+  /** The limit for silence until this watchdog has seen the first report of a boot. */
+  private static final long BOOT_SECONDS = 3 * SILENCE_SECONDS;
 
   /** The silence after which frames are searched for data, so that a healthy guest does not pay. */
-  private static final long REPORT_OVERDUE = 2 * SECOND;
+  private static final long OVERDUE_SECONDS = 2;
 
-  /**
-   * The most time that one instruction counts for. A slower host makes the watchdog wait longer.
-   */
-  private static final long NANOS_PER_INSTRUCTION = 10;
+  /** How often a second the guest is looked at, so that a busy one does not pay for each turn. */
+  private static final int SAMPLES_PER_SECOND = 20;
 
-  /** The spinning that confirms a panic: its instructions, and how often the kernel is sampled. */
-  private static final long PANIC_INSTRUCTIONS = 20_000_000;
-
+  /** The spinning that confirms a panic: its samples, and its share of a second of instructions. */
   private static final int PANIC_SAMPLES = 20;
 
-  /**
-   * The shortest time between two looks at the guest, so that a busy one does not pay for each
-   * turn.
-   */
-  private static final long SAMPLE_INTERVAL = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final double PANIC_SHARE = 0.2;
 
-  /**
-   * The pause before a reset doubles from a second to this, until a guest lives for {@link
-   * #STABLE_LIFETIME}.
-   */
-  private static final long MAX_PAUSE = 120 * SECOND;
+  /** The pause before a reset doubles from a second to this, until a guest is stable. */
+  private static final long MAX_PAUSE_SECONDS = 120;
 
-  private static final long STABLE_LIFETIME = 600 * SECOND;
+  private static final long STABLE_SECONDS = 600;
 
   private static final Pattern PANIC =
       Pattern.compile("---\\[ end Kernel panic - not syncing: (.*) ]---$");
@@ -111,6 +99,27 @@ public final class Watchdog {
 
     /** The dead guest has been reset. */
     void onRevival();
+
+    /** This replica is a backup, and its primary has reset the guest. */
+    default void onResetByPrimary() {}
+  }
+
+  /** What a guest is, and so which deaths can be found. */
+  public enum Kind {
+    /** A crash switches it off, so that its author sees the registers. */
+    OTHER,
+    LINUX,
+    /** Linux, with a supervisor that reports. */
+    SERVICES
+  }
+
+  /**
+   * The units of all limits, in nanoseconds. The simulator has shorter seconds, and slower guests.
+   *
+   * @param instruction the most that one counts for. A slower host makes the watchdog wait longer.
+   */
+  public record Scale(long second, long instruction) {
+    public static final Scale REAL = new Scale(TimeUnit.SECONDS.toNanos(1), 10);
   }
 
   /**
@@ -118,11 +127,14 @@ public final class Watchdog {
    *
    * @param isReport tells the guest's reports from its other frames
    */
-  public record Rules(Cure cure, Predicate<byte[]> isReport, Listener listener) {}
+  public record Rules(
+      Cure cure, Kind kind, Predicate<byte[]> isReport, Listener listener, Scale scale) {}
 
   /** What the watchdog needs to know of a guest between two turns. */
   interface Guest {
     long count();
+
+    long diskRequestsMade();
 
     /** Whether it was free to run in the last turn, and waits for no disk request. */
     boolean wasFree();
@@ -134,12 +146,14 @@ public final class Watchdog {
 
   private final Rules rules;
   private final Supplier<byte[]> console;
+  private final long second;
 
   private boolean hasLooked;
   private long lookedAt;
   private long lastCount;
+  private long lastDiskRequests;
 
-  /** The silence at which the guest is dead; 0 while it has never reported. */
+  /** The silence at which the guest is dead; 0 for a guest that does not report. */
   private long limit;
 
   private long silence;
@@ -164,23 +178,26 @@ public final class Watchdog {
   Watchdog(Rules rules, Supplier<byte[]> console) {
     this.rules = rules;
     this.console = console;
+    this.second = rules.scale.second;
+    this.limit = rules.kind == Kind.SERVICES ? BOOT_SECONDS * second : 0;
   }
 
   /** Takes an output when the guest produces it, however long it is held afterwards. */
   void onOutput(Output output) {
     byte[] data = output.data();
+    if (output.kind() == OutputKind.DISK) {
+      return; // the next turn counts all requests
+    }
     if (output.kind() == OutputKind.CONSOLE) {
       for (int i = Math.max(0, data.length - Long.BYTES); i < data.length; i++) {
         consoleEnd = consoleEnd << Byte.SIZE | (data[i] & 0xff);
       }
       panic = null; // frames prove nothing: a kernel that has panicked still takes interrupts
-    } else if (output.kind() == OutputKind.DISK) {
-      silence = 0;
     } else if (rules.isReport.test(data)) {
       silence = 0;
-      limit = SILENCE_LIMIT;
+      limit = SILENCE_SECONDS * second;
       panic = null;
-    } else if (silence > REPORT_OVERDUE && carriesData(data)) {
+    } else if (silence > OVERDUE_SECONDS * second && carriesData(data)) {
       silence = 0; // a kernel sends handshakes and ARP without any service
     }
   }
@@ -201,24 +218,27 @@ public final class Watchdog {
           ? Optional.empty()
           : Optional.of(rules.cure == Cure.RESET ? Command.RESET : Command.POWER_OFF);
     }
-    if (hasLooked && now - lookedAt < SAMPLE_INTERVAL) {
+    if (hasLooked && now - lookedAt < second / SAMPLES_PER_SECOND) {
       return Optional.empty();
     }
     long passed =
-        hasLooked ? Math.min(now - lookedAt, SECOND) : 0; // this process may have been frozen
+        hasLooked ? Math.min(now - lookedAt, second) : 0; // this process may have been frozen
     long executed = guest.count() - lastCount;
     hasLooked = true;
     lookedAt = now;
     lastCount = guest.count();
-    if (limit > 0 && guest.wasFree()) {
-      silence += guest.isIdle() ? passed : Math.min(passed, executed * NANOS_PER_INSTRUCTION);
+    if (guest.diskRequestsMade() != lastDiskRequests) {
+      lastDiskRequests = guest.diskRequestsMade();
+      silence = 0;
+    } else if (limit > 0 && guest.wasFree()) {
+      silence += guest.isIdle() ? passed : Math.min(passed, executed * rules.scale.instruction);
     }
     if (hasPanicked(guest)) {
       die("its kernel has panicked: " + panic, now);
     } else if (limit > 0 && silence >= limit) {
       die(
           "it has not reported, used its disk or answered a client for %d s"
-              .formatted(limit / SECOND),
+              .formatted(limit / second),
           now);
     }
     return Optional.empty();
@@ -239,7 +259,21 @@ public final class Watchdog {
       panic = null;
       return false;
     }
-    return ++samples >= PANIC_SAMPLES && guest.count() - panicCount >= PANIC_INSTRUCTIONS;
+    return ++samples >= PANIC_SAMPLES
+        && (guest.count() - panicCount) * rules.scale.instruction >= PANIC_SHARE * second;
+  }
+
+  /**
+   * The guest has crashed, and the machine is off.
+   *
+   * @return whether the machine must be revived. It then stands still until its reset.
+   */
+  boolean onCrash(String detail, long now) {
+    boolean revives = rules.cure == Cure.RESET && rules.kind != Kind.OTHER;
+    if (revives) {
+      die("it has crashed: " + detail, now);
+    }
+    return revives;
   }
 
   private boolean endsLikePanic() {
@@ -247,8 +281,9 @@ public final class Watchdog {
   }
 
   private void die(String cause, long now) {
-    boolean diesAgain = pause > 0 && now - bootedAt < STABLE_LIFETIME;
-    pause = rules.cure == Cure.POWER_OFF ? 0 : diesAgain ? Math.min(2 * pause, MAX_PAUSE) : SECOND;
+    boolean diesAgain = pause > 0 && now - bootedAt < STABLE_SECONDS * second;
+    long longer = Math.min(2 * pause, MAX_PAUSE_SECONDS * second);
+    pause = rules.cure == Cure.POWER_OFF ? 0 : diesAgain ? longer : second;
     isDead = true;
     cureAt = now + pause;
     rules.listener.onDeath(new Death(cause, lastLines(), rules.cure, pause));
@@ -275,7 +310,7 @@ public final class Watchdog {
       isDead = false;
       panic = null;
       silence = 0;
-      limit = limit == 0 ? 0 : BOOT_LIMIT;
+      limit = limit == 0 ? 0 : BOOT_SECONDS * second;
       bootedAt = now;
     }
   }
@@ -291,7 +326,7 @@ public final class Watchdog {
       return rules.cure == Cure.KEEP ? Long.MAX_VALUE : cureAt;
     }
     return panic != null || endsLikePanic()
-        ? lookedAt + SAMPLE_INTERVAL
-        : limit > 0 ? lookedAt + SECOND : Long.MAX_VALUE;
+        ? lookedAt + second / SAMPLES_PER_SECOND
+        : limit > 0 ? lookedAt + second : Long.MAX_VALUE;
   }
 }

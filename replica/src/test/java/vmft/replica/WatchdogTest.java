@@ -12,6 +12,7 @@ import vmft.log.LogEntry.OutputKind;
 import vmft.replay.Output;
 import vmft.replica.Watchdog.Cure;
 import vmft.replica.Watchdog.Death;
+import vmft.replica.Watchdog.Kind;
 
 class WatchdogTest implements Watchdog.Guest, Watchdog.Listener {
   private static final long MS = 1_000_000;
@@ -22,17 +23,18 @@ class WatchdogTest implements Watchdog.Guest, Watchdog.Listener {
   private final List<Death> deaths = new ArrayList<>();
   private final List<Command> commands = new ArrayList<>();
   private final StringBuilder console = new StringBuilder();
-  private Watchdog watchdog = watchdog(Cure.RESET);
+  private Watchdog watchdog = watchdog(Cure.RESET, Kind.LINUX);
   private long now = -5000 * MS;
   private long count;
+  private long diskRequests;
   private boolean free = true;
   private boolean idle;
   private boolean inKernel = true;
   private long instructionsPerMilli = 500_000;
 
-  private Watchdog watchdog(Cure cure) {
+  private Watchdog watchdog(Cure cure, Kind kind) {
     return new Watchdog(
-        new Watchdog.Rules(cure, it -> it.length == 1, this),
+        new Watchdog.Rules(cure, kind, it -> it.length == 1, this, Watchdog.Scale.REAL),
         () -> console.toString().getBytes(US_ASCII));
   }
 
@@ -116,7 +118,7 @@ class WatchdogTest implements Watchdog.Guest, Watchdog.Listener {
 
   @Test
   void keptGuestNeedsNoTurnUntilAnOperatorResetsIt() {
-    watchdog = watchdog(Cure.KEEP);
+    watchdog = watchdog(Cure.KEEP, Kind.LINUX);
     print(PANIC);
     pass(1000);
     assertThat(deaths).hasSize(1);
@@ -144,6 +146,27 @@ class WatchdogTest implements Watchdog.Guest, Watchdog.Listener {
   }
 
   @Test
+  void supervisorThatHasHungBeforeATakeoverIsFound() {
+    watchdog = watchdog(Cure.RESET, Kind.SERVICES);
+    idle = true;
+    pass(179);
+    assertThat(deaths).isEmpty();
+    pass(3);
+    assertThat(commands).containsExactly(Command.RESET);
+  }
+
+  @Test
+  void onlyLinuxIsRevivedAfterACrash() {
+    assertThat(watchdog(Cure.RESET, Kind.OTHER).onCrash("triple fault", now)).isFalse();
+    assertThat(watchdog(Cure.KEEP, Kind.LINUX).onCrash("triple fault", now)).isFalse();
+    assertThat(watchdog.onCrash("triple fault", now)).isTrue();
+    assertThat(watchdog.holdsGuest()).isTrue();
+    pass(1.1);
+    assertThat(deaths).map(Death::cause).containsExactly("it has crashed: triple fault");
+    assertThat(commands).containsExactly(Command.RESET);
+  }
+
+  @Test
   void timeThatTheGuestWasNotGivenIsNoSilence() {
     send(OutputKind.FRAME, REPORT);
     free = false; // its disk stalls, or its pair is paused
@@ -164,9 +187,11 @@ class WatchdogTest implements Watchdog.Guest, Watchdog.Listener {
     send(OutputKind.FRAME, REPORT);
     for (int round = 0; round < 6; round++) {
       pass(40);
-      send(
-          round % 3 == 0 ? OutputKind.DISK : OutputKind.FRAME,
-          round % 3 == 1 ? frame(6, 1) : frame(17, 0));
+      if (round % 3 == 0) {
+        diskRequests++;
+      } else {
+        send(OutputKind.FRAME, round % 3 == 1 ? frame(6, 1) : frame(17, 0));
+      }
     }
     assertThat(deaths).isEmpty();
     pass(40);
@@ -178,6 +203,11 @@ class WatchdogTest implements Watchdog.Guest, Watchdog.Listener {
   @Override
   public long count() {
     return count;
+  }
+
+  @Override
+  public long diskRequestsMade() {
+    return diskRequests;
   }
 
   @Override

@@ -64,7 +64,12 @@ public final class EntryCodec {
   /** Flags of a control entry are an index into this list, so it may only grow at the end. */
   static final List<Command> COMMANDS =
       List.of(
-          Command.POWER_OFF, Command.RESET, Command.CHECKPOINT, Command.NEXT_HART, Command.STEP);
+          Command.POWER_OFF,
+          Command.RESET,
+          Command.CHECKPOINT,
+          Command.NEXT_HART,
+          Command.STEP,
+          Command.REVIVE);
 
   /** Flags of an output entry are an index into this list, so it may only grow at the end. */
   static final List<OutputKind> OUTPUT_KINDS =

@@ -176,6 +176,10 @@ public sealed interface LogEntry {
     STOP
   }
 
+  static boolean isRevival(LogEntry entry) {
+    return entry instanceof Control control && control.command() == Command.REVIVE;
+  }
+
   /** What a running machine can be told to do. */
   enum Command {
     /** Switch the machine off, on both hosts. */
@@ -190,7 +194,9 @@ public sealed interface LogEntry {
     /** End the turn of the hart that runs, if another one has something to do. */
     NEXT_HART,
     /** Run one instruction and stop behind it, even if the machine cannot stop there otherwise. */
-    STEP
+    STEP,
+    /** Reset a machine whose guest has crashed at this count, as in a triple fault. */
+    REVIVE
   }
 
   /**

@@ -32,6 +32,14 @@ public final class ConsoleHistory {
       from += count;
       end += count;
     }
+    notifyAll();
+  }
+
+  /** Waits until there is output after an offset. */
+  public synchronized void awaitAfter(long offset) throws InterruptedException {
+    while (end <= offset) {
+      wait();
+    }
   }
 
   /** Offset of the oldest byte still stored. */

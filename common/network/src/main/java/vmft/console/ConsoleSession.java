@@ -42,6 +42,11 @@ public final class ConsoleSession {
   private long shownEnd = Attach.EVERYTHING;
   private long missed;
 
+  /** Leaves out the output before an offset. Precedes all other calls. */
+  public void startAt(long offset) {
+    shownEnd = offset;
+  }
+
   /** The first message of a connection: asks for output not shown yet. */
   public Attach attach() {
     return new Attach(shownEnd);

@@ -8,7 +8,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.channel.HostAndPort;
+import vmft.control.ThisHost;
 import vmft.core.Failure;
+import vmft.core.Program;
 import vmft.core.VmftException;
 import vmft.replica.Watchdog.Cure;
 import vmft.replica.runtime.RunningReplica;
@@ -18,6 +20,7 @@ import vmft.run.Ports;
 import vmft.run.PreparedMachine;
 import vmft.run.ProtectedRun;
 import vmft.run.ReplicaSetup.Surroundings;
+import vmft.tas.raft.ArbiterGroup;
 import vmft.trace.TraceHeader;
 
 @Command(name = "backup", description = "Follow a primary, and take over its machine if it fails.")
@@ -57,15 +60,27 @@ final class BackupCommand extends Subcommand implements ProtectedRun.Role {
     if (join == null || isGiven("--listen")) {
       return listen;
     }
+    return Ports.firstForReplica(isJoinLocal() ? listen.host() : "0.0.0.0");
+  }
+
+  private boolean isJoinLocal() {
     InetAddress live = join.toSocketAddress().getAddress();
-    String host = live != null && live.isLoopbackAddress() ? listen.host() : "0.0.0.0";
-    return Ports.firstForReplica(host);
+    return live != null && live.isLoopbackAddress();
   }
 
   /** A new backup may use other arbiter replicas than the machine so far. */
   private String arbiterOfMachine() {
     try {
-      return MachineOffer.ask(join, own.machine().tls(), PATIENCE).arbiterFor(join);
+      String arbiter = MachineOffer.ask(join, own.machine().tls(), PATIENCE).arbiterFor(join);
+      if (ArbiterGroup.isCluster(arbiter)
+          && isJoinLocal()
+          && ThisHost.list(own.machine().tls()).isEmpty()) {
+        throw VmftException.badInput(
+            Program.named(
+                "the machine at %s has hosts of its own, which start its backups; to change their number, use ./vmft up NAME --backups N"),
+            join);
+      }
+      return arbiter;
     } catch (IOException e) {
       throw new VmftException(Failure.UNREACHABLE, e.getMessage(), e);
     }

@@ -100,6 +100,10 @@ final class ConsoleScreen implements ConsoleClient.Listener {
     return length;
   }
 
+  boolean follows() {
+    return follows;
+  }
+
   synchronized void note(String text) {
     err.print("vmft console: " + text + (terminal ? "\r\n" : "\n"));
     err.flush();
@@ -128,7 +132,11 @@ final class ConsoleScreen implements ConsoleClient.Listener {
 
   @Override
   public void onReadOnly() {
-    note("your certificate is an observer's: you can watch, but what you type is ignored");
+    if (follows) {
+      note("your certificate is an observer's: you can watch, but what you type is ignored");
+    } else {
+      quit();
+    }
   }
 
   @Override
@@ -159,12 +167,13 @@ final class ConsoleScreen implements ConsoleClient.Listener {
     notifyAll();
   }
 
-  /** Waits until a replica has said that the machine is off, for at most this long. */
-  synchronized void awaitEnd(Duration patience) throws InterruptedException {
+  /** Waits until a replica has said that the machine is off. Returns false after the timeout. */
+  synchronized boolean awaitEnd(Duration patience) throws InterruptedException {
     long deadline = System.nanoTime() + patience.toNanos();
     while (!ended && System.nanoTime() < deadline) {
       TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
     }
+    return ended;
   }
 
   /**

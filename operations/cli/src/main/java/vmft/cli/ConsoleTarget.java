@@ -11,6 +11,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
+import vmft.console.ConsoleMessage;
 import vmft.console.netty.ConsoleClient;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
@@ -62,7 +63,7 @@ final class ConsoleTarget implements AutoCloseable {
   /**
    * The consoles of a machine. Without hosts, a new backup takes the address of the old replica.
    */
-  private static ConsoleTarget of(FoundMachine machine) {
+  static ConsoleTarget of(FoundMachine machine) {
     var replicas =
         machine.hasHosts() ? machine.requireCheckup().replicas() : machine.here().get().stream();
     List<HostAndPort> consoles = consoles(replicas);
@@ -94,8 +95,15 @@ final class ConsoleTarget implements AutoCloseable {
 
   /** The caller closes the result. */
   ConsoleClient attach(ConsoleScreen screen) {
-    ConsoleClient client = ConsoleClient.attach(sockets(addresses), tls, screen);
-    machine.ifPresent(first -> follower.execute(() -> follow(first.machine(), client, screen)));
+    return attach(screen, ConsoleMessage.Attach.EVERYTHING);
+  }
+
+  /** The same, without the output before an offset. */
+  ConsoleClient attach(ConsoleScreen screen, long from) {
+    ConsoleClient client = ConsoleClient.attach(sockets(addresses), tls, screen, from);
+    if (screen.follows()) {
+      machine.ifPresent(first -> follower.execute(() -> follow(first.machine(), client, screen)));
+    }
     return client;
   }
 

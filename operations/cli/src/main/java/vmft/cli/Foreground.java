@@ -40,6 +40,9 @@ final class Foreground {
   /** For the last output of a guest that has powered off. */
   private static final Duration LAST_OUTPUT = Duration.ofSeconds(2);
 
+  /** A guest that powers off within this time is too short-lived for a failover. */
+  private static final Duration SHORT_LIFE = Duration.ofMillis(100);
+
   private static final int SIGNALLED = 128;
 
   private final LocalMachine machine;
@@ -215,7 +218,7 @@ final class Foreground {
     }
   }
 
-  private void report(Checkup now) {
+  private void report(Checkup now) throws InterruptedException {
     if (now.health().level() == Health.Level.PROTECTED) {
       List<Long> processes =
           now.report().orElseThrow().replicas().stream().map(ReplicaReport::process).toList();
@@ -223,8 +226,11 @@ final class Foreground {
         reportLoss(now);
         reportTakeover(now);
         print(
-            "PROTECTED: the machine runs in process %d, its backup is process %d. Try: kill -9 %1$d"
-                .formatted(processes.get(0), processes.get(1)));
+            "PROTECTED: the machine runs in process %d, its backup is process %d.%s"
+                .formatted(
+                    processes.get(0),
+                    processes.get(1),
+                    screen.awaitEnd(SHORT_LIFE) ? "" : " Try: kill -9 " + processes.get(0)));
       }
       pair = processes;
       gaps.clear();

@@ -103,11 +103,7 @@ final class HostedCommands implements RelayServer.Handler, AutoCloseable {
               .anyMatch(it -> DECLINED.contains(it.longestName()));
       Object command = parsed.subcommand().commandSpec().userObject();
       if (command instanceof LogsCommand logs) {
-        logs.printOn(
-            new ConsoleScreen(
-                new PrintStream(out, true, UTF_8),
-                new PrintStream(err, true, UTF_8),
-                /* follows= */ false));
+        logs.printOn(new PrintStream(out, true, UTF_8), new PrintStream(err, true, UTF_8));
       } else if (command instanceof ExecCommand inGuest) {
         inGuest.leaveTo(this::keep);
       }

@@ -104,7 +104,7 @@ abstract class LifecycleCommand extends Subcommand {
     @Option(
         names = "--power-off",
         description =
-            "Power a machine with services off, also if it is durable or its guest does not answer.")
+            "Power the machine off instead of saving it. Services end first, if they can; any other guest loses what it has not flushed.")
     private boolean powersOff;
 
     @Override
@@ -113,35 +113,39 @@ abstract class LifecycleCommand extends Subcommand {
       HostService.refuseClone(registry);
       MachineRecord now = registry.readMachine(machine);
       if (powersOff) {
-        now.blueprint().ifPresent(it -> requireServices(now, it));
-      }
-      ServiceOperator services = new ServiceOperator(registry, machine, notes);
-      if (powersOff && !services.powerOff()) {
-        notes.accept(
-            "WARNING: the services of %s have not ended, so its power is cut".formatted(machine));
-        services.cutPower();
+        powerOff(registry, now, notes);
       }
       return powersOff || now.has(Blueprint::isDurable)
           ? save(registry, machine, forces, notes)
           : stop(registry, machine, forces, notes);
     }
 
-    private static void requireServices(MachineRecord machine, Blueprint blueprint) {
-      if (!blueprint.hasServices()) {
-        throw VmftException.badInput(
-            "--power-off needs a machine with services; power %s off in its console, or leave the option out",
-            machine.name());
+    /** A saved machine continues first, because its memory may have data for its disk. */
+    private static void powerOff(Registry registry, MachineRecord now, Consumer<String> notes)
+        throws IOException, InterruptedException {
+      String machine = now.name();
+      if (now.state() == MachineState.SAVED) {
+        if (!now.isDetached()) {
+          throw VmftException.badInput(
+              Program.named(
+                  "%s is saved with its memory, and no host continues it; first: ./vmft up %1$s --detach"),
+              machine);
+        }
+        notes.accept("%s is saved with its memory, so it continues first.".formatted(machine));
+        new Operator(registry, machine, notes)
+            .change(seen -> Change.start(seen.machine(), seen.holder().isPresent()));
+        var unused = new Outcome(registry, machine, notes).protection();
       }
-      if (machine.state() == MachineState.SAVED) {
-        throw isSaved(machine.name());
+      ServiceOperator services = new ServiceOperator(registry, machine, notes);
+      boolean hasServices = now.has(Blueprint::hasServices);
+      if (hasServices ? !services.powerOff() : registry.readMachine(machine).hasReplica()) {
+        notes.accept(
+            (hasServices
+                    ? "WARNING: the services of %s have not ended, so its power is cut"
+                    : "WARNING: %s has no services to end, so its power is cut")
+                .formatted(machine));
+        services.cutPower();
       }
-    }
-
-    private static VmftException isSaved(String machine) {
-      return VmftException.badInput(
-          Program.named(
-              "%s is saved with its memory, so its services cannot end; first: ./vmft start %1$s"),
-          machine);
     }
 
     /** Powers a machine with services off, and saves any other. */
@@ -168,19 +172,21 @@ abstract class LifecycleCommand extends Subcommand {
       if (machine.owner().filter(it -> it.kind() == Owner.Kind.OTHER).isPresent()) {
         stopWithoutHosts(machine);
       } else if (machine.state().equals(Optional.of(State.TEMPORARY_ON_IMAGE))
-          && machine.isLocked()) {
+          && machine.isLocked()
+          && !powersOff) {
         throw VmftException.badInput(
             "%s changes the disk image of its guest, so it cannot be saved; power the guest off, or end its command with Ctrl-]",
             machine.name());
-      } else if (machine.isLocked() || machine.hasReplicas()) {
+      } else if (machine.isLocked()
+          || machine.hasReplicas()
+          || (powersOff
+              && machine.keepsHosts()
+              && !machine.state().equals(Optional.of(State.OFF)))) {
         String line = changeAtHostsOf(machine);
         LocalHostsCommand.awaitEnd(machine, machine.owner());
         return line;
       } else if (machine.state().equals(Optional.of(State.STARTED))) {
         var unused = LocalHostOptions.inspect(machine); // all its processes were killed
-      }
-      if (powersOff && machine.state().filter(it -> it != State.OFF).isPresent()) {
-        throw isSaved(machine.name());
       }
       return machine.keepsHosts()
           ? Program.named("%s is stopped. To start it again: ./vmft start %1$s")

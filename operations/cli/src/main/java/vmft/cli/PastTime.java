@@ -3,12 +3,14 @@ package vmft.cli;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeParseException;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 import vmft.host.records.TimeSpan;
+import vmft.service.Durations;
 
 /** Converts {@code -5m}, {@code 14:03:20} or {@code 2026-12-24T14:03:20} to a time of this host. */
 final class PastTime implements ITypeConverter<Instant> {
@@ -21,6 +23,20 @@ final class PastTime implements ITypeConverter<Instant> {
           "expected a time such as -5m, -90s, 14:03:20 or 2026-12-24T14:03:20, found '%s'"
               .formatted(text));
     }
+  }
+
+  /** Also takes a time span without a sign, seconds since 1970, a date, and a time with a zone. */
+  static Instant parseLikeDocker(String text, ZonedDateTime now) {
+    if (text.matches("\\d{1,11}(\\.\\d{1,9})?")) {
+      return Instant.ofEpochMilli(Math.round(Double.parseDouble(text) * 1000));
+    } else if (text.matches("\\d.*[a-z]")) {
+      return now.minus(Durations.parse(text)).toInstant();
+    } else if (text.matches("\\d+-\\d+-\\d+")) {
+      return parse(text + "T00:00", now);
+    }
+    return text.matches(".*T.*(Z|[+-][\\d:]+)")
+        ? OffsetDateTime.parse(text).toInstant()
+        : parse(text, now);
   }
 
   /** A time of day means the last one that has passed. */

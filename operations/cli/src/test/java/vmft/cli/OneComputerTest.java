@@ -130,10 +130,13 @@ class OneComputerTest {
         .awaitExit(2);
     assertThat(computer.run(0, "status tal")).contains("talk is ");
     assertThat(computer.run(0, "logs tal")).contains("1: one");
+    String primary =
+        computer.run(0, "status talk").replaceFirst("(?s).*the primary is at (\\S+).*", "$1");
+    computer.start("backup --join " + primary).awaitMessage("up NAME --backups").awaitExit(2);
     computer.start("stop tal").awaitMessage("needs the whole name").awaitExit(2);
     computer.run(0, "stop talk");
     first.awaitExit(0);
-    computer.start("logs talk").awaitMessage("talk is STOPPED").awaitExit(2);
+    assertThat(computer.run(0, "logs talk")).contains("1: one");
     computer.run(2, "remove talk");
     computer.run(2, "remove tal --discard");
     computer.run(2, "remove talk-0123456789abcdef --discard"); // the hash of another machine

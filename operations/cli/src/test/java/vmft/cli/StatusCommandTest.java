@@ -299,7 +299,8 @@ class StatusCommandTest {
         null,
         null,
         null,
-        null);
+        null,
+        0);
   }
 
   /** Runs a command in this process; returns what it prints. */

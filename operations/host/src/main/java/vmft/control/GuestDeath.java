@@ -7,13 +7,12 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The last death of a guest, as its live replica has seen it. A replica that takes over knows of no
- * earlier one.
+ * The last death of a guest. Backups learn it from their primary.
  *
  * @param atMicros wall clock, since 1970 UTC
  * @param cause as in "its kernel has panicked: …"
  * @param lastLines of its console
- * @param number of this death in this replica, from 1
+ * @param number of this death since the machine was started, from 1
  * @param isDead whether it has not been reset yet
  * @param sequel what happens next, or has happened, as in "It has booted again"
  */

@@ -29,7 +29,9 @@ import vmft.replica.ReplicaStatus;
  * @param console where {@code vmft console} attaches; null if it does not listen
  * @param services null if the guest has not reported any to this replica
  * @param warnings what slows or endangers the replica on its host, one line each
- * @param death the last one of its guest; null if this replica has seen none
+ * @param death the last one of its guest; null if this replica knows of none
+ * @param consoleRun when the offsets of its console began, in milliseconds since 1970 UTC; 0 if the
+ *     replica keeps no log of the console
  */
 public record ReplicaReport(
     String obstacle,
@@ -47,7 +49,8 @@ public record ReplicaReport(
     String console,
     ServicesReport services,
     List<String> warnings,
-    GuestDeath death) {
+    GuestDeath death,
+    long consoleRun) {
   /** The process that means a replica of another host. */
   private static final long ELSEWHERE = 0;
 
@@ -76,7 +79,8 @@ public record ReplicaReport(
         console,
         services,
         warnings,
-        death);
+        death,
+        consoleRun);
   }
 
   public boolean hasDeadGuest() {

@@ -29,6 +29,7 @@ import vmft.json.Json;
  *   <li>{@code NAME order FILES KEY REQUEST}, to {@code vmft host} at the port {@code files} of its
  *       record: a list of the machine's files, one of them, or the chunks of its volume that
  *       differ. {@code CopyServer} and {@code VolumeDelta} define the request, which is JSON.
+ *   <li>{@code NAME order LOGS KEY LIFE}, to the same port: the records of {@code ConsoleLog}.
  *   <li>{@code order VOLUME KEY QUESTION}, to a replica with a volume, or after NAME to {@code vmft
  *       host}: checksums, the blocks that differ, raw blocks for a repair, or a step of a scrub.
  *       {@code CopySource} defines the answers.
@@ -80,6 +81,8 @@ public record ReplicaRequest(Kind kind, String argument) {
     STOCK,
     /** For {@code vmft host}: list or read the files of a machine that does not run. */
     FILES,
+    /** For {@code vmft host}: read the log of the console. The argument is the machine's life. */
+    LOGS,
 
     /** Answer the {@code VolumeQuestion} that the argument has in JSON. */
     VOLUME
@@ -97,7 +100,14 @@ public record ReplicaRequest(Kind kind, String argument) {
           Kind.LOOK);
 
   private static final Set<Kind> ORDERS_WITH_ARGUMENT =
-      EnumSet.of(Kind.MAIL, Kind.SEND_SNAPSHOT, Kind.STOCK, Kind.FILES, Kind.VOLUME, Kind.DISMISS);
+      EnumSet.of(
+          Kind.MAIL,
+          Kind.SEND_SNAPSHOT,
+          Kind.STOCK,
+          Kind.FILES,
+          Kind.LOGS,
+          Kind.VOLUME,
+          Kind.DISMISS);
 
   /** Has either a kind or mail. */
   private record Line(Kind kind, String file, String mail) {}

@@ -228,7 +228,7 @@ public record LocalMachine(String name, Path path) {
   }
 
   /** What each host keeps of the machine. */
-  List<MachineFolder> replicaFolders() {
+  public List<MachineFolder> replicaFolders() {
     return HOSTS.stream()
         .flatMap(host -> Hosts.read(folderOf(host)).stream())
         .map(hosts -> MachineFolder.of(hosts, name))

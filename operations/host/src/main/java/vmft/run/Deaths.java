@@ -2,8 +2,11 @@ package vmft.run;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import vmft.control.GuestDeath;
+import vmft.control.ReplicaReport;
 import vmft.core.Program;
 import vmft.event.EventSink;
 import vmft.replica.Watchdog;
@@ -11,6 +14,9 @@ import vmft.replica.Watchdog;
 /** Tells the operator what the {@link Watchdog} finds, and keeps the last death for the reports. */
 final class Deaths implements Watchdog.Listener {
   private final EventSink events;
+
+  /** Asks the primary for its report; must not block. */
+  private volatile Supplier<CompletableFuture<ReplicaReport>> primary = CompletableFuture::new;
 
   /** Null before the first death. */
   private volatile GuestDeath last;
@@ -23,7 +29,7 @@ final class Deaths implements Watchdog.Listener {
   }
 
   @Override
-  public void onDeath(Watchdog.Death death) {
+  public synchronized void onDeath(Watchdog.Death death) {
     String sequel =
         switch (death.cure()) {
           case RESET ->
@@ -46,11 +52,29 @@ final class Deaths implements Watchdog.Listener {
   }
 
   @Override
-  public void onRevival() {
+  public synchronized void onRevival() {
     last = last.revived();
   }
 
-  /** Null if the guest has never died in this replica. */
+  /** Makes this backup keep the primary's last death, so that a takeover does not lose it. */
+  void follow(Supplier<CompletableFuture<ReplicaReport>> reports) {
+    primary = reports;
+    onResetByPrimary();
+  }
+
+  @Override
+  public void onResetByPrimary() {
+    var unused = primary.get().thenAccept(it -> adopt(it.death()));
+  }
+
+  /** A guest that is still dead is found again after a takeover. */
+  private synchronized void adopt(GuestDeath death) {
+    if (death != null && !death.isDead() && (last == null || last.number() < death.number())) {
+      last = death;
+    }
+  }
+
+  /** Null if the guest has never died since the hosts have started it. */
   GuestDeath last() {
     return last;
   }

@@ -1,6 +1,7 @@
 package vmft.run;
 
 import vmft.channel.HostAndPort;
+import vmft.console.ConsoleHistory;
 import vmft.console.GuestConsole;
 import vmft.replica.runtime.RunningReplica;
 
@@ -8,6 +9,8 @@ import vmft.replica.runtime.RunningReplica;
 public interface ReplicaConsole extends GuestConsole, AutoCloseable {
   /** Starts to forward what people type. */
   void readInto(RunningReplica replica);
+
+  ConsoleHistory history();
 
   /** Where remote consoles attach; null if they cannot. */
   HostAndPort address();

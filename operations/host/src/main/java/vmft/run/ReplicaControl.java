@@ -85,6 +85,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   private volatile Responder stock = Responder.NONE;
   private volatile Supplier<Reach> reach = () -> new Reach(false, List.of(), null);
   private volatile String console;
+  private volatile long consoleRun;
 
   /** Limits the long polls of spares, so that most threads stay free for other questions. */
   private final Semaphore watchers = new Semaphore(4);
@@ -146,6 +147,12 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     console = Objects.toString(listening, null);
   }
 
+  /** Sets and returns {@link ReplicaReport#consoleRun}. */
+  public long consoleRun(long run) {
+    consoleRun = run;
+    return run;
+  }
+
   /** Answers other hosts, but no commands. */
   void answerFor(RunningReplica running) {
     replica = running;
@@ -188,7 +195,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
       case STOCK -> stock.to(request.argument());
       case SEND_SNAPSHOT -> snapshot(request.argument());
       case VOLUME -> new ByteArrayInputStream(disk.answer(VolumeQuestion.from(request)));
-      case FILES -> throw new IOException(NO_SUCH_ORDER);
+      case FILES, LOGS -> throw new IOException(NO_SUCH_ORDER);
       default -> text(Json.line(answer(request)));
     };
   }
@@ -251,7 +258,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         case DROP_BACKUP -> change(LiveReplica::dropBackups);
         case DISMISS ->
             change((live, answer) -> live.dismiss(ReplicaId.parse(request.argument()), answer));
-        case MAIL, SEND_SNAPSHOT, STOCK, FILES, VOLUME -> report(NO_SUCH_ORDER);
+        case MAIL, SEND_SNAPSHOT, STOCK, FILES, LOGS, VOLUME -> report(NO_SUCH_ORDER);
         case LOOK -> {
           look.run();
           yield report(null);
@@ -383,7 +390,8 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         console,
         mail.services().orElse(null),
         warnings(),
-        deaths.last());
+        deaths.last(),
+        consoleRun);
   }
 
   private List<String> warnings() {

@@ -1,12 +1,21 @@
 package vmft.run;
 
+import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import vmft.channel.HostAndPort;
 import vmft.control.ControlSocket;
+import vmft.control.ReplicaReport;
+import vmft.core.Daemon;
 import vmft.core.Program;
 import vmft.event.EventSink;
+import vmft.image.GuestFiles;
 import vmft.machine.Machine;
+import vmft.machine.MachineConfig;
+import vmft.machine.VirtioSlots;
 import vmft.mail.Mailbox;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.Watchdog;
@@ -33,6 +42,8 @@ public record ReplicaSetup(
     String connectionOptions) {
   private static final String BY_HOSTS =
       Program.named("a free host joins by itself; ./vmft status says whether there is one");
+
+  private static final Duration PARTNER_TIMEOUT = Duration.ofSeconds(2);
 
   /** Who reads the events. */
   public enum Audience {
@@ -115,11 +126,21 @@ public record ReplicaSetup(
               .watchedBy(
                   steps
                       .cure()
-                      .map(it -> new Watchdog.Rules(it, Mailbox::isReport, control.deaths)));
+                      .map(
+                          it ->
+                              new Watchdog.Rules(
+                                  it,
+                                  kindOf(prepared),
+                                  Mailbox::isReport,
+                                  control.deaths,
+                                  Watchdog.Scale.REAL)));
       Surroundings with = new Surroundings(prepared, world, input, opened, tracing, control, watch);
       try (RunningReplica replica = starter.start(with);
           ControlSocket socket = control.serve(replica)) {
         opened.readInto(replica);
+        if (!replica.status().state().isLive()) {
+          control.deaths.follow(() -> askPartner(replica));
+        }
         watch.protectWith(audience == Audience.HOST ? () -> BY_HOSTS : control::protectionCommand);
         steps.started(replica, with);
         ReplicaStatus end = watch.awaitEnd(replica);
@@ -129,5 +150,36 @@ public record ReplicaSetup(
         return new ReplicaEnd(end, control.deaths.isDead() ? 1 : machine.exitCode(), false);
       }
     }
+  }
+
+  private static Watchdog.Kind kindOf(PreparedMachine prepared) {
+    MachineConfig config = MachineConfig.parse(prepared.self().configuration());
+    GuestFiles files = GuestFiles.parse(prepared.guestFiles());
+    if (files.initrd() == null || !config.restarts()) {
+      return Watchdog.Kind.OTHER;
+    }
+    boolean reports =
+        files.containerDisk() != null
+            && config.slots().devices().contains(VirtioSlots.Kind.NET)
+            && !config.bootArguments().contains("init=");
+    return reports ? Watchdog.Kind.SERVICES : Watchdog.Kind.LINUX;
+  }
+
+  /** The result never completes if the partner does not answer. */
+  private CompletableFuture<ReplicaReport> askPartner(RunningReplica replica) {
+    CompletableFuture<ReplicaReport> report = new CompletableFuture<>();
+    HostAndPort partner = replica.partnerAddress();
+    if (partner != null) {
+      Daemon.start(
+          "ask-partner",
+          () -> {
+            try {
+              report.complete(OfferedMachine.status(partner, tls, PARTNER_TIMEOUT));
+            } catch (IOException e) {
+              // it has died, and its story with it
+            }
+          });
+    }
+    return report;
   }
 }

@@ -21,7 +21,7 @@ class MachineReportTest {
     ReplicaReport replica =
         new ReplicaReport(
             null, 0, "kv", 0, null, null, null, false, 0, null, status, null, null, null, null,
-            null);
+            null, 0);
 
     assertThat(new MachineReport("kv", List.of(replica)).withoutMajority())
         .startsWith("kv is " + word + ":");

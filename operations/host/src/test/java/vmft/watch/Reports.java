@@ -38,7 +38,7 @@ final class Reports {
             Roster.UNKNOWN);
     return new ReplicaReport(
         null, 0, "kv-1", 1, address, null, null, false, 0, null, status, null, null, services, null,
-        null);
+        null, 0);
   }
 
   static MachineReport machine(ReplicaReport... replicas) {

@@ -71,7 +71,14 @@ public final class ConsoleClient implements AutoCloseable {
    */
   public static ConsoleClient attach(
       List<InetSocketAddress> replicas, TlsSettings tls, Listener listener) {
+    return attach(replicas, tls, listener, ConsoleMessage.Attach.EVERYTHING);
+  }
+
+  /** The same for a user who has seen the output before an offset. */
+  public static ConsoleClient attach(
+      List<InetSocketAddress> replicas, TlsSettings tls, Listener listener, long from) {
     ConsoleClient client = new ConsoleClient(replicas, tls, listener);
+    client.session.startAt(from);
     client.thread.execute(() -> client.replicas.forEach(ReconnectingClient::connect));
     return client;
   }
@@ -99,6 +106,11 @@ public final class ConsoleClient implements AutoCloseable {
     replicas.add(replica);
     followed.add(replica);
     return replica;
+  }
+
+  /** The offset after the output that was shown. Only after {@link #close}. */
+  public long shownEnd() {
+    return session.attach().from();
   }
 
   /** Why a connection failed last, in one line. */

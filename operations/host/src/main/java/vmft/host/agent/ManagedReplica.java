@@ -9,6 +9,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import vmft.channel.HostAndPort;
+import vmft.control.ReplicaReport;
 import vmft.control.ThisHost;
 import vmft.core.Daemon;
 import vmft.core.Failure;
@@ -21,6 +22,7 @@ import vmft.host.adapters.ThreadLoop;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.NextStep.Join;
 import vmft.host.files.Blueprints;
+import vmft.host.files.ConsoleLog;
 import vmft.host.files.Delivery;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.Neighbours;
@@ -57,6 +59,7 @@ import vmft.store.StoreException;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
+import vmft.trace.TraceException;
 import vmft.trace.TraceHeader;
 
 /** Builds and runs the real replica of a {@link ReplicaLifecycle}, on a thread outside the loop. */
@@ -82,6 +85,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   private long recoveryNanos;
   private Optional<String> replacedDamage = Optional.empty();
   private Optional<GatewayClient> cable = Optional.empty();
+  private Optional<ConsoleLog.Writer> log = Optional.empty();
 
   /** Empty unless the machine is durable. */
   private final Optional<ReplicaStore> store;
@@ -117,6 +121,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
       return run.run(ArbiterGroup.of(hosts).toString(), this);
     } finally {
       deliveries.shutdownNow();
+      log.ifPresent(ConsoleLog.Writer::close);
       store.ifPresent(ReplicaStore::close);
     }
   }
@@ -338,9 +343,13 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   /** The folders of local hosts may end with their command, so a trace gets the guest beside it. */
   private String guestOfTrace(Surroundings with) throws IOException {
     String files = with.prepared().guestFiles();
-    return with.tracing().path() == null || hosts.localFolder().isEmpty()
-        ? files
-        : with.tracing().shareGuest(files);
+    try {
+      return with.tracing().path() == null || hosts.localFolder().isEmpty()
+          ? files
+          : with.tracing().shareGuest(files);
+    } catch (TraceException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
   }
 
   private static Consumer<LogEntry> traceFromHere(
@@ -354,9 +363,31 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     return trace;
   }
 
+  /** See {@link ReplicaReport#consoleRun}. It may block. */
+  private long consoleRun() {
+    long ofPrimary = 0;
+    if (lifecycle.step() instanceof Join join) {
+      try {
+        ofPrimary = OfferedMachine.status(join.live(), tls, ClusterClient.PATIENCE).consoleRun();
+      } catch (IOException e) {
+        // the join fails, too
+      }
+    }
+    return ofPrimary != 0 ? ofPrimary : System.currentTimeMillis();
+  }
+
   @Override
   public void started(RunningReplica replica, Surroundings with) {
     store.ifPresent(it -> it.reportTo(replica));
+    log =
+        Optional.of(
+            folder
+                .consoleLog(blueprint)
+                .keep(
+                    with.console().history(),
+                    recovered.map(it -> it.console().written()).orElse(0L),
+                    () -> with.control().consoleRun(consoleRun()),
+                    with.events()::note));
     Delivery.Receiver receiver =
         new Delivery.Receiver(
             folder.guest(blueprint), blueprint.settings().get(Setting.GUEST), tls, deliveries);

@@ -15,6 +15,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -43,7 +44,8 @@ import vmft.volume.Layout;
 /**
  * Lets other hosts read the files of machines that do not run; {@link RemoteOriginal} is the
  * client. A question is a machine's name, a blank, and an order with a {@link Request} or a {@link
- * VolumeQuestion}. The question {@value #FINDINGS} asks for this host's {@link DamageLog}.
+ * VolumeQuestion}, or an order for its {@link ConsoleLog}. The question {@value #FINDINGS} asks for
+ * this host's {@link DamageLog}.
  *
  * @param folders by the name of their machine
  */
@@ -99,8 +101,11 @@ public record CopyServer(Neighbours neighbours, Function<String, MachineFolder> 
         Optional.of(name)
             .filter(it -> words.length == 2 && Records.MACHINE_NAME.matcher(it).matches())
             .flatMap(it -> ReplicaRequest.fromOrder(words[1], neighbours.hosts().machine(it)))
-            .filter(it -> it.kind() == Kind.FILES || it.kind() == Kind.VOLUME)
+            .filter(it -> Set.of(Kind.FILES, Kind.LOGS, Kind.VOLUME).contains(it.kind()))
             .orElseThrow(() -> new IOException("expected a request with the key of a machine"));
+    if (order.kind() == Kind.LOGS) {
+      return new ByteArrayInputStream(folders.apply(name).consoleRecords(order.argument()));
+    }
     try {
       return order.kind() == Kind.VOLUME
           ? new ByteArrayInputStream(answer(name, VolumeQuestion.from(order)))

@@ -59,6 +59,7 @@ import vmft.tls.Hosts;
  * LIFE/store-ID/          the store of a durable machine
  * LIFE/saved-REPLICA.vm   the memory of a stopped machine
  * LIFE/incoming/          while this host fetches a copy of such a machine
+ * LIFE/console, console.1 see {@link ConsoleLog}
  * LIFE/versions/          see {@link vmft.host.commands.ServiceVersions}
  * </pre>
  */
@@ -274,6 +275,16 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
 
   public Path versions(Blueprint blueprint) {
     return life(blueprint).resolve("versions");
+  }
+
+  public ConsoleLog consoleLog(Blueprint blueprint) {
+    return new ConsoleLog(life(blueprint).resolve("console"));
+  }
+
+  /** See {@link ConsoleLog#records}. Empty if this host has no files of that life. */
+  public byte[] consoleRecords(String life) throws IOException {
+    Optional<Blueprint> known = lives().stream().filter(it -> it.life().equals(life)).findFirst();
+    return known.isPresent() ? consoleLog(known.get()).records() : new byte[0];
   }
 
   // ---- copies of the disk ----------------------------------------------------------------------

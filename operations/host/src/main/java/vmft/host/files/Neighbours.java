@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.RepeatedInquiry;
 import vmft.control.Registry;
+import vmft.control.ReplicaRequest;
 import vmft.core.ByteRange;
 import vmft.core.Program;
 import vmft.host.records.Copy;
@@ -100,6 +101,13 @@ public record Neighbours(Hosts hosts, TlsSettings tls, Supplier<Fleet> fleet) {
   /** The latest findings of a host, oldest first. */
   public List<Finding> findings(String host) throws IOException {
     return DamageLog.parse(new String(ask(host, CopyServer.FINDINGS, REPAIR), UTF_8));
+  }
+
+  /** What another host has kept of a machine's console; see {@link ConsoleLog#records}. */
+  public byte[] consoleRecords(String host, String machine, String life) throws IOException {
+    String order =
+        new ReplicaRequest(ReplicaRequest.Kind.LOGS, life).toOrder(hosts.machine(machine));
+    return ask(host, machine + " " + order, REPAIR);
   }
 
   private byte[] ask(String host, String subject, Duration patience) throws IOException {

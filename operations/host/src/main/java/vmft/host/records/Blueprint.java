@@ -138,6 +138,13 @@ public record Blueprint(
     return settings.containsKey(Setting.SERVICES);
   }
 
+  public List<String> serviceNames() {
+    return get(Setting.SERVICES).stream()
+        .flatMap(it -> Stream.of(it.split(" ")))
+        .map(it -> it.replaceFirst("=.*", ""))
+        .toList();
+  }
+
   public boolean hasSeparateDisks() {
     return Setting.SEPARATE_DISKS.equals(settings.get(Setting.DISK));
   }
