@@ -1,6 +1,7 @@
 package vmft.sim;
 
 import vmft.channel.Message;
+import vmft.replica.Watchdog;
 
 /**
  * Changes one part of an otherwise correct run. Tests plant bugs to prove that the checkers find
@@ -11,7 +12,17 @@ interface PlantedBug {
 
   /** Creates the ports of the replica on this host. */
   default SimPorts ports(SimHost host, SimRandom random) {
-    return new SimPorts(host, random);
+    return host.world.hasIllGuest() ? new WatchedPorts(host, random) : new SimPorts(host, random);
+  }
+
+  /** Whether some seeds have a guest that falls ill. Only the usual ports watch such a guest. */
+  default boolean allowsIllness() {
+    return this == NONE;
+  }
+
+  /** Replaces the rules of each watchdog. */
+  default Watchdog.Rules watchdog(Watchdog.Rules rules) {
+    return rules;
   }
 
   /** Creates the machine of a replica. */

@@ -83,7 +83,9 @@ public record Report(
     /** Machines whose spares all lost their room or their network, to try what vmft then says. */
     SPARES_TRIED,
     /** Commands that an operator typed because vmft advised them. */
-    ADVICE;
+    ADVICE,
+    /** Dead guests that the watchdog has reset. */
+    RESETS;
 
     @Override
     public String toString() {

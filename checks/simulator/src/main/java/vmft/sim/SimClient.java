@@ -22,6 +22,9 @@ final class SimClient {
   private static final Ipv4Address GUEST_ADDRESS = new Ipv4Address(0x0a_00_02_0f);
   private static final int IP_PROTOCOL = 253; // for experiments, RFC 3692
 
+  /** The protocol of replies, so that the watchdog takes them for data. */
+  private static final int UDP = 17;
+
   enum Command {
     /** Increments a counter and returns its new value. */
     ADD,
@@ -54,7 +57,7 @@ final class SimClient {
 
     /** Returns empty for other frames, such as announcements of an address. */
     static Optional<RequestFrame> parse(byte[] frame) {
-      return payload(frame, BYTES)
+      return payload(frame, IP_PROTOCOL, BYTES)
           .map(
               in ->
                   new RequestFrame(
@@ -74,13 +77,13 @@ final class SimClient {
       ByteBuffer payload = ByteBuffer.allocate(BYTES);
       stamp.put(payload);
       payload.putInt(client).putLong(sequence).putLong(value);
-      return new Ipv4Packet(GUEST_ADDRESS, addressOf(client), IP_PROTOCOL, payload.array())
+      return new Ipv4Packet(GUEST_ADDRESS, addressOf(client), UDP, payload.array())
           .toFrame(GUEST_MAC, macOf(client))
           .encode();
     }
 
     static Optional<ReplyFrame> parse(byte[] frame) {
-      return payload(frame, BYTES)
+      return payload(frame, UDP, BYTES)
           .map(
               in ->
                   new ReplyFrame(SimGuest.Stamp.get(in), in.getInt(), in.getLong(), in.getLong()));
@@ -100,11 +103,11 @@ final class SimClient {
     return new Ipv4Address(0x0a_00_02_40 + client);
   }
 
-  private static Optional<ByteBuffer> payload(byte[] frame, int bytes) {
+  private static Optional<ByteBuffer> payload(byte[] frame, int protocol, int bytes) {
     return EthernetFrame.parse(frame)
         .filter(ethernet -> ethernet.etherType() == EthernetFrame.IPV4)
         .flatMap(ethernet -> Ipv4Packet.parse(ethernet.payload()))
-        .filter(packet -> packet.protocol() == IP_PROTOCOL && packet.payload().length == bytes)
+        .filter(packet -> packet.protocol() == protocol && packet.payload().length == bytes)
         .map(packet -> ByteBuffer.wrap(packet.payload()));
   }
 

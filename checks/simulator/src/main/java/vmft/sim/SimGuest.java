@@ -61,6 +61,9 @@ final class SimGuest {
 
   private boolean timerSet;
 
+  /** Null for a guest without a supervisor, which is always well. */
+  private Illness illness;
+
   /**
    * @param spins whether to compute when idle instead of waiting for an interrupt
    * @param quiet whether to serve clients and do nothing else
@@ -76,9 +79,25 @@ final class SimGuest {
     return this;
   }
 
+  SimGuest with(Illness health) {
+    illness = health;
+    return this;
+  }
+
+  boolean is(Illness.State state) {
+    return illness != null && illness.state() == state;
+  }
+
+  void onReset() {
+    Violation.unless(illness != null, "no living guest is reset", () -> "it has no illness");
+    illness.onReset();
+  }
+
   /** Length of the next block, in instructions. */
   int blockLength() {
-    return quiet ? QUIET_BLOCK_LENGTH : 1 + (int) Long.remainderUnsigned(hash, MAX_BLOCK_LENGTH);
+    return quiet || (illness != null && illness.spins())
+        ? QUIET_BLOCK_LENGTH
+        : 1 + (int) Long.remainderUnsigned(hash, MAX_BLOCK_LENGTH);
   }
 
   void consume(long value) {
@@ -98,6 +117,9 @@ final class SimGuest {
     consume(ticks);
     machine.setTimer(ticks + tickPeriod);
     work += 1 + below(4);
+    if (illness != null) {
+      illness.onTick(this, machine);
+    }
   }
 
   void onFrame(SimMachine machine, byte[] frame) {
@@ -105,7 +127,9 @@ final class SimGuest {
       hash = hash * 31 + value;
     }
     consume(frame.length);
-    SimClient.RequestFrame.parse(frame).ifPresent(request -> serve(machine, request));
+    if (illness == null || illness.servesClients()) {
+      SimClient.RequestFrame.parse(frame).ifPresent(request -> serve(machine, request));
+    }
   }
 
   /** Executes each request once and answers every retry of the latest one. */
@@ -145,6 +169,13 @@ final class SimGuest {
         new SimClient.ReplyFrame(
             nextStamp(), request.client(), request.sequence(), lastValue[request.client()]);
     machine.sendFrame(reply.encode());
+    if (illness != null) {
+      illness.onAnswer();
+    }
+  }
+
+  void report(SimMachine machine) {
+    machine.sendFrame(new SimClient.ReplyFrame(nextStamp(), Illness.SUPERVISOR, 0, 0).encode());
   }
 
   void onConsoleByte(SimMachine machine, int value) {
@@ -169,6 +200,9 @@ final class SimGuest {
     if (!timerSet && !quiet) {
       timerSet = true;
       machine.setTimer(0);
+    }
+    if (illness != null && !illness.onIdle(this, machine)) {
+      return;
     }
     if (work == 0 && !spins) {
       machine.waitForInterrupt();
@@ -210,9 +244,13 @@ final class SimGuest {
   }
 
   void print(SimMachine machine) {
-    ByteBuffer text = ByteBuffer.allocate(Stamp.BYTES);
+    print(machine, new byte[0]);
+  }
+
+  void print(SimMachine machine, byte[] afterStamp) {
+    ByteBuffer text = ByteBuffer.allocate(Stamp.BYTES + afterStamp.length);
     nextStamp().put(text);
-    machine.print(text.array());
+    machine.print(text.put(afterStamp).array());
   }
 
   private Stamp nextStamp() {

@@ -49,6 +49,7 @@ public class SimMachine implements ReplayableMachine {
   private boolean timerPending;
   private boolean waiting;
   private boolean poweredOff;
+  private boolean dead;
   private boolean stopRequested;
   private long count;
   private long epochNanos;
@@ -102,16 +103,28 @@ public class SimMachine implements ReplayableMachine {
       if (count >= limit) {
         return StopReason.LIMIT;
       }
+      if (guest.is(Illness.State.DOOMED)) {
+        return die();
+      }
       runBlock();
       if (answers.divergence() != null) {
         return StopReason.DIVERGED;
       }
       count = blockEnd;
+      if (guest.is(Illness.State.CRASHED)) {
+        return die();
+      }
       if (poweredOff || !newFrames.isEmpty() || (hasDisk() && disk.hasOutputs()) || answersFull) {
         collectOutputs();
         return StopReason.ATTENTION;
       }
     }
+  }
+
+  private StopReason die() {
+    dead = true;
+    poweredOff = true;
+    return StopReason.DEAD;
   }
 
   /** Handles the next interrupt, or does background work if there is none. */
@@ -202,7 +215,7 @@ public class SimMachine implements ReplayableMachine {
   @Override
   public void apply(LogEntry.Event event) {
     require(event.count() == count, "an event at count " + count);
-    require(!poweredOff, "a running machine");
+    require(LogEntry.isRevival(event) ? dead() : !poweredOff, "a running machine, or a revival");
     eventsApplied++;
     snapshots.onEvent(event);
     if (event instanceof LogEntry.TimerExpired) {
@@ -226,7 +239,11 @@ public class SimMachine implements ReplayableMachine {
     } else if (event instanceof LogEntry.DiskDone done) {
       disk.apply(done);
     } else if (event instanceof LogEntry.Control control) {
-      require(control.command() != Command.RESET, "another command than RESET");
+      if (control.command() == Command.RESET || control.command() == Command.REVIVE) {
+        guest.onReset();
+        waiting = false;
+        dead = false;
+      }
       poweredOff = control.command() == Command.POWER_OFF;
     }
   }
@@ -293,6 +310,16 @@ public class SimMachine implements ReplayableMachine {
   @Override
   public boolean poweredOff() {
     return poweredOff;
+  }
+
+  @Override
+  public boolean dead() {
+    return dead;
+  }
+
+  @Override
+  public boolean runsKernel() {
+    return !guest.is(Illness.State.PRETENDS);
   }
 
   @Override

@@ -113,6 +113,10 @@ final class SimSnapshots {
     machine.answerFromLog();
     for (LogEntry event : newEvents) {
       runTo(event.count(), newAnswers);
+      if (LogEntry.isRevival(event) && !machine.dead()) {
+        machine.stopAfter(Integer.MAX_VALUE);
+        machine.run(event.count() + 1);
+      }
       machine.apply((LogEntry.Event) event);
     }
     runTo(end, newAnswers);

@@ -76,6 +76,9 @@ final class SimWorld {
   /** New hosts have this version of the machine. It grows while the machine runs. */
   private int release = 1;
 
+  /** See {@link Illness#draw}; empty for a guest that is always well. */
+  private Map<Long, Illness.State> illnesses = Map.of();
+
   private boolean anyCrash;
   private boolean spins;
   private int answerQueue;
@@ -127,17 +130,20 @@ final class SimWorld {
     long keepAlive = silence / random.between(8, 14);
     boolean realBuffers = random.chance(20);
     Log real = ProtocolSettings.defaults().log();
+    Silence limits =
+        new Silence(
+            Duration.ofNanos(silence / random.between(6, 14)),
+            Duration.ofNanos(silence),
+            Duration.ofNanos(silence * random.between(1, 3)),
+            Duration.ofMillis(random.chance(30) ? random.between(0, 600) : 0),
+            Duration.ZERO);
+    long flush = keepAlive / random.between(1, 5);
     ProtocolSettings uncapped =
         new ProtocolSettings(
-            new Silence(
-                Duration.ofNanos(silence / random.between(6, 14)),
-                Duration.ofNanos(silence),
-                Duration.ofNanos(silence * random.between(1, 3)),
-                Duration.ofMillis(random.chance(30) ? random.between(0, 600) : 0),
-                Duration.ZERO),
+            limits,
             new Log(
-                real.busyInterval(),
-                Duration.ofNanos(keepAlive / random.between(1, 5)),
+                Duration.ofNanos(Math.min(real.busyInterval().toNanos(), flush)),
+                Duration.ofNanos(flush),
                 Duration.ofNanos(keepAlive),
                 Duration.ofNanos(3 * keepAlive),
                 realBuffers ? real.maxBatchBytes() : (int) random.between(50, 4_000),
@@ -153,6 +159,17 @@ final class SimWorld {
     return random.chance(30)
         ? uncapped.withSilenceCap(Duration.ofNanos(silence * random.between(1, 4)))
         : uncapped;
+  }
+
+  /** Has draws of its own, so that the other seeds keep their meaning. */
+  void drawIllnesses(SimRandom draws) {
+    if (bug.allowsIllness() && draws.chance(25)) {
+      illnesses = Illness.draw(draws);
+    }
+  }
+
+  boolean hasIllGuest() {
+    return !illnesses.isEmpty();
   }
 
   void start() {
@@ -193,7 +210,7 @@ final class SimWorld {
     return bug.machine(
         host.role,
         new SimMachine.Parts(
-            new SimGuest(spins, isQuiet()),
+            new SimGuest(spins, isQuiet()).with(hasIllGuest() ? new Illness(illnesses) : null),
             answerQueue,
             host::localNow,
             draws.fork(),

@@ -37,6 +37,7 @@ public final class Simulation {
     SimRandom replacements = new SimRandom(SimRandom.mix(~seed));
     world = new SimWorld(random.fork(), replacements, listener, bug);
     world.faults.draw(random.fork());
+    world.drawIllnesses(new SimRandom(SimRandom.mix(SimRandom.mix(seed))));
   }
 
   /** Runs a seed to its end or to the first violation. */

@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import vmft.replica.Watchdog;
 import vmft.sim.PlantedBug.DiskGuarantee;
 
 /** Proves the checkers: each planted bug is found by the checker responsible for it. */
@@ -213,6 +214,32 @@ class PlantedBugsTest {
     assertFinds(
         JoinBugs::transmitsAfterHandingOver,
         "no output is released before the backup has its log entry");
+  }
+
+  @Test
+  void findsWatchdogThatCountsTheSecondsOfItsHost() {
+    Watchdog.Scale ofHost = new Watchdog.Scale(Illness.SCALE.second(), Illness.SCALE.second());
+    assertFinds(() -> watchdog(Watchdog.Kind.SERVICES, ofHost), "no living guest is reset");
+  }
+
+  @Test
+  void findsWatchdogThatLeavesADeadGuestAlone() {
+    assertFinds(
+        () -> watchdog(Watchdog.Kind.OTHER, Illness.SCALE), "clients are served once faults end");
+  }
+
+  private static PlantedBug watchdog(Watchdog.Kind kind, Watchdog.Scale scale) {
+    return new PlantedBug() {
+      @Override
+      public boolean allowsIllness() {
+        return true;
+      }
+
+      @Override
+      public Watchdog.Rules watchdog(Watchdog.Rules usual) {
+        return new Watchdog.Rules(usual.cure(), kind, usual.isReport(), usual.listener(), scale);
+      }
+    };
   }
 
   @Test

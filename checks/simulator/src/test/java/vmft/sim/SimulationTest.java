@@ -45,6 +45,15 @@ class SimulationTest {
     runAll(first, DAILY_SEEDS);
   }
 
+  /** In this seed, the last outputs wait for a backup that has lost its disk. */
+  @Test
+  void machineGoesOffDespiteAStuckBackup() {
+    List<String> story = new ArrayList<>();
+
+    assertThat(Simulation.run(500022168, story::add).violation()).isEmpty();
+    assertThat(story).anyMatch(it -> it.contains("it has replayed nothing for 10 s"));
+  }
+
   /** In this seed, the backup's separate disk is too slow for the guest, permanently. */
   @Test
   @Tag("slow")
@@ -81,6 +90,7 @@ class SimulationTest {
     assertThat(sum(reports, Figure.DISK_REQUESTS)).isGreaterThan(100L * SEEDS);
     assertThat(sum(reports, Figure.WRITES)).isGreaterThan(30L * SEEDS);
     assertThat(sum(reports, Figure.DISKS_COMPARED)).isGreaterThan(10L * SEEDS);
+    assertThat(countAbove(0, reports, Figure.RESETS)).isGreaterThan(SEEDS / 20);
     assertThat(countAbove(0, reports, Figure.REISSUED)).isGreaterThan(SEEDS / 20);
     assertThat(countAbove(0, reports, Figure.REFUSED)).isGreaterThan(SEEDS / 200);
     assertThat(countAbove(0, reports, Figure.POWER_FAILURES)).isGreaterThan(SEEDS / 25);

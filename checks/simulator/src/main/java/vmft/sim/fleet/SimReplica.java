@@ -388,7 +388,8 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
         null,
         services(),
         null,
-        null);
+        null,
+        0);
   }
 
   /** Services need up to 30 s to boot, so some outlast their head start. Null until they run. */
