@@ -8,12 +8,12 @@ vpath %.S $(SHARED)
 
 .PHONY: all install
 .DELETE_ON_ERROR:
-PROGRAMS := $(BUILD)/supervisor $(BUILD)/mail
+PROGRAMS := $(BUILD)/supervisor $(BUILD)/mail $(BUILD)/lock
 all: $(PROGRAMS)
 
 objects = $(patsubst %,$(BUILD)/%.o,$(1))
 
-$(BUILD)/supervisor: $(call objects,plan decide health describe thrashing conntrack console container job output pressure report syslog)
+$(BUILD)/supervisor: $(call objects,plan decide update health describe thrashing conntrack console container job output pressure report syslog)
 
 $(PROGRAMS): %: %.o $(call objects,start io memory system text mailbox) $(SHARED)/link.ld
 	$(CC) $(LDFLAGS) $(filter %.o,$^) -lgcc -o $@

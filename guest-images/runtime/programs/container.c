@@ -3,59 +3,70 @@
 #define CRUN "/usr/bin/crun", "--cgroup-manager=disabled"
 
 // Only a service with limits has a cgroup.
-static void enter_cgroup(const struct settings *settings) {
-  write_text(in_cgroup(settings->name, "cgroup.procs"), "0");
+static void enter_cgroup(const struct container *container) {
+  write_text(in_cgroup(container->id, "cgroup.procs"), "0");
 }
 
 // crun ends once the container runs. Its first process then becomes a child of the supervisor.
 static void run(struct container *container) {
   const struct settings *settings = container->settings;
   int output = open_output(&container->output, container->label);
-  container->syslog = open_syslog(settings->name);
-  watch_pressure(&container->pressure, settings->name);
+  container->syslog = open_syslog(container->id);
+  watch_pressure(&container->pressure, container->id);
   if (fork_job(&container->launch)) {
     char bundle[256];
-    FORMAT(bundle, "%s", in_bundle(settings->name, ""));
-    enter_cgroup(settings);
-    redirect(settings->open_input ? open_path(in_bundle(settings->name, "input"), O_RDWR) : 0, output);
-    become(COMMAND(CRUN, "run", "--detach", "--bundle", bundle, "--pid-file", in_bundle(settings->name, "pid"), settings->name));
+    FORMAT(bundle, "%s", in_bundle(container->id, ""));
+    enter_cgroup(container);
+    redirect(settings->open_input ? open_path(in_bundle(container->id, "input"), O_RDWR) : 0, output);
+    become(COMMAND(CRUN, "run", "--detach", "--bundle", bundle, "--pid-file", in_bundle(container->id, "pid"), container->id));
   }
   close_if_open(&output);
   container->has_run = true;
 }
 
 void launch_container(struct container *container) {
-  if (container->has_run) start_job(&container->deletion, COMMAND(CRUN, "delete", "--force", container->settings->name));
+  if (container->has_run) start_job(&container->deletion, COMMAND(CRUN, "delete", "--force", container->id));
   else run(container);
+}
+
+void forget_container(struct container *container) {
+  close_if_open(&container->pressure.stalls);
+  close_if_open(&container->output.pipe);
+  close_if_open(&container->syslog);
+  for (size_t i = 0; i < sizeof *container; i++) ((volatile char *)container)[i] = 0;
 }
 
 void check_container(struct container *container) {
   const struct settings *settings = container->settings;
+  if (!settings->check) {
+    start_job(&container->check, COMMAND("/usr/lib/vmft/update", "probe", container->id));
+    return;
+  }
   char pid_file[256];
-  FORMAT(pid_file, "%s", in_bundle(settings->name, "check-pid"));
+  FORMAT(pid_file, "%s", in_bundle(container->id, "check-pid"));
   call(SYS_unlinkat, AT_FDCWD, (long)pid_file, 0);
   if (!fork_job(&container->check)) return;
-  const char *start[] = {CRUN, "exec", "--pid-file", pid_file, "--cwd", settings->folder, settings->name};
+  const char *start[] = {CRUN, "exec", "--pid-file", pid_file, "--cwd", settings->folder, container->id};
   size_t count = sizeof start / sizeof *start;
   const char *command[count + settings->check_words + 1], *word = settings->check;
   copy(command, start, sizeof start);
   for (int i = 0; i < settings->check_words; i++, word += length_of(word) + 1) command[count++] = after(word, "check=");
   command[count] = NULL;
   write_text("/proc/self/oom_score_adj", "0");
-  enter_cgroup(settings);
+  enter_cgroup(container);
   redirect(0, 0);
   become(command);
 }
 
 // A check leads a process group, which has its children. Until its number is known, crun passes SIGTERM on to it.
 void abort_check(const struct container *container, int signal) {
-  long group = leading_number(read_text(in_bundle(container->settings->name, "check-pid")));
+  long group = leading_number(read_text(in_bundle(container->id, "check-pid")));
   if (container->check.process && group > 1) call(SYS_kill, -group, SIGKILL, 0);
   signal_job(&container->check, signal);
 }
 
 static void begin_ending(struct container *container, int status) {
-  const char *name = container->settings->name;
+  const char *name = container->id;
   container->is_ending = true;
   container->status = status;
   call(SYS_unlinkat, AT_FDCWD, (long)in_bundle(name, "pid"), 0);
@@ -73,7 +84,7 @@ bool next_event(struct container *container, struct event *event) {
   if (container->launch.status != 0 && take_end(&container->launch)) begin_ending(container, container->launch.status);
 
   if (take_end(&container->launch)) {
-    adopt(&container->first_process, leading_number(read_text(in_bundle(container->settings->name, "pid"))));
+    adopt(&container->first_process, leading_number(read_text(in_bundle(container->id, "pid"))));
     event->kind = LAUNCHED;
   } else if (take_end(&container->check)) {
     event->kind = CHECKED;

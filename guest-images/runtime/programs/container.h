@@ -8,6 +8,7 @@
 
 struct container {
   const struct settings *settings;
+  const char *id;    // see struct post
   const char *label; // see output
   struct job deletion, launch, first_process, check, post_start, pre_stop;
   struct output output;
@@ -18,6 +19,8 @@ struct container {
 };
 
 void launch_container(struct container *container);
+// Makes the structure fit for another container.
+void forget_container(struct container *container);
 void check_container(struct container *container);
 // Kills the check, and sends a signal to its crun.
 void abort_check(const struct container *container, int signal);

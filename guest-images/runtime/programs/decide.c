@@ -1,4 +1,4 @@
-#include "decide.h"
+#include "turn.h"
 
 enum {
   SECOND = 1000,
@@ -10,35 +10,31 @@ enum {
   TERMINATE = 15,
 };
 
-// One service during one step.
-struct turn {
-  struct machine *machine;
-  int index;
-  struct service *service;
-  const struct settings *settings;
-  long now;
-  struct actions *actions;
-};
-
-static struct turn turn_of(struct machine *machine, int index, long now, struct actions *actions) {
-  return (struct turn){machine, index, &machine->services[index], &machine->plan.services[index], now, actions};
+int find_serving(const struct machine *machine, const char *name) {
+  for (int i = 0; i < MAX_CONTAINERS; i++) {
+    const struct post *post = &machine->posts[i];
+    if (machine->services[i].phase != FREE && post->role == SERVES && equal(post->settings.name, name)) return i;
+  }
+  return -1;
 }
 
-static struct action *act(const struct turn *turn, enum action_kind kind, int number) {
-  struct action *action = &turn->actions->list[turn->actions->count++];
-  action->kind = kind;
-  action->service = turn->index;
-  action->number = number;
-  return action;
+// Fills in the indexes of all containers, each after those that it depends on. Returns their number.
+static int in_order(const struct machine *machine, int order[MAX_CONTAINERS]) {
+  int count = 0, ranks[MAX_CONTAINERS];
+  for (int i = 0; i < MAX_CONTAINERS; i++) {
+    if (machine->services[i].phase == FREE) continue;
+    int rank = find_service(&machine->plan, machine->posts[i].settings.name), at = count++;
+    ranks[i] = rank < 0 ? MAX_SERVICES : rank;
+    for (; at > 0 && ranks[order[at - 1]] > ranks[i]; at--) order[at] = order[at - 1];
+    order[at] = i;
+  }
+  return count;
 }
-
-// Says something about the service, whose name comes first.
-#define TELL(turn, ...) FORMAT(act(turn, SAY, 0)->text, __VA_ARGS__)
 
 static void finish(const struct turn *turn) {
   turn->service->phase = OVER;
   turn->service->leaves = STAYS;
-  TELL(turn, "%s", turn->service->ending[0] ? turn->service->ending : "stopped");
+  if (turn->post->role == SERVES) TELL(turn, "%s", turn->service->ending[0] ? turn->service->ending : "stopped");
 }
 
 // --- Starting ---
@@ -47,7 +43,8 @@ static void on_prepared(const struct turn *turn, const char *problem) {
   struct service *service = turn->service;
   bool has_told = service->ending[0];
   turn->machine->preparing = false;
-  turn->machine->prepare_at = turn->now + PREPARE_AGAIN;
+  for (int i = turn->index + 1; i < MAX_CONTAINERS; i++) turn->machine->preparing |= turn->machine->services[i].phase == UNPREPARED;
+  if (problem) turn->machine->prepare_at = turn->now + PREPARE_AGAIN;
   if (service->phase != UNPREPARED) return;
   service->status = problem != NULL;
   if (!problem) {
@@ -57,7 +54,7 @@ static void on_prepared(const struct turn *turn, const char *problem) {
   }
   FORMAT(service->ending, "cannot start: %s", problem);
   if (turn->machine->once) finish(turn);
-  else if (!has_told) TELL(turn, "%s", service->ending);
+  else if (!has_told && turn->post->role == SERVES) TELL(turn, "%s", service->ending);
 }
 
 static void launch(const struct turn *turn) {
@@ -72,16 +69,21 @@ static bool is_met(enum condition condition, const struct service *other) {
   return other->phase == RUNNING || other->ending[0];
 }
 
+enum wait wait_for(const struct machine *machine, const struct dependency *dependency) {
+  int other = find_serving(machine, dependency->service);
+  if (other < 0) return find_service(&machine->plan, dependency->service) < 0 ? IS_MET : IS_AWAITED;
+  if (is_met(dependency->condition, &machine->services[other])) return IS_MET;
+  return machine->services[other].phase != OVER ? IS_AWAITED : dependency->required ? IN_VAIN : IS_MET;
+}
+
 static void await_dependencies(const struct turn *turn) {
   struct service *service = turn->service;
   for (; service->dependencies_met < turn->settings->dependency_count; service->dependencies_met++) {
     const struct dependency *dependency = &turn->settings->dependencies[service->dependencies_met];
-    const struct service *other = &turn->machine->services[dependency->service];
-    if (is_met(dependency->condition, other)) continue;
-    if (other->phase != OVER) return;
-    if (!dependency->required) continue;
-    FORMAT(service->ending, "cannot start: it waits for %s to be %s, but that has ended",
-           turn->machine->plan.services[dependency->service].name, CONDITIONS[dependency->condition]);
+    enum wait wait = wait_for(turn->machine, dependency);
+    if (wait == IS_MET) continue;
+    if (wait == IS_AWAITED) return;
+    FORMAT(service->ending, "cannot start: it waits for %s to be %s, but that has ended", dependency->service, CONDITIONS[dependency->condition]);
     service->status = 1;
     finish(turn);
     return;
@@ -93,6 +95,7 @@ static void on_launched(const struct turn *turn) {
   if (turn->service->phase != LAUNCHING) return;
   turn->service->phase = RUNNING;
   turn->service->stop = NOT_STOPPING; // a stop begins anew, because no signal has reached it
+  if (turn->post->trial) turn->post->trial = UNPROBED;
   begin_health(&turn->service->health, turn->settings, turn->now);
   if (turn->settings->has_post_start) act(turn, POST_START, 0);
 }
@@ -106,12 +109,13 @@ static bool may_restart_again(const struct turn *turn) {
 // A new container cannot mend a failed volume.
 static bool heals(const struct turn *turn) {
   enum heal heal = turn->settings->heal;
-  if (turn->machine->stopping || turn->machine->volume_failed || !may_restart_again(turn)) return false;
+  if (turn->machine->stopping || turn->machine->volume_failed || turn->post->role != SERVES || !may_restart_again(turn)) return false;
   return heal == HEAL_ALWAYS || (heal == HEAL_ONCE_HEALTHY && turn->service->has_been_healthy && !turn->machine->once);
 }
 
 static void on_checked(const struct turn *turn, bool passed) {
   struct service *service = turn->service;
+  if (turn->post->trial == PROBING) turn->post->trial = passed ? PASSED : UNANSWERED;
   if (service->phase != RUNNING || service->leaves || !judge_check(&service->health, turn->settings, passed, turn->now)) return;
   if (service->health.verdict == HEALTHY) {
     service->has_been_healthy = true;
@@ -145,7 +149,7 @@ static void watch_health(const struct turn *turn) {
 
 static bool restarts(const struct turn *turn) {
   bool failed = turn->service->status != 0;
-  if (turn->machine->stopping) return false;
+  if (turn->machine->stopping || turn->post->role != SERVES) return false;
   if (turn->service->leaves == TO_HEAL) return true;
   switch (turn->settings->restart) {
     case RESTART_ALWAYS: return true;
@@ -184,7 +188,8 @@ static void on_ended(const struct turn *turn, int status, enum shortage shortage
 static void keep_running(const struct turn *turn, bool others_leave) {
   struct machine *machine = turn->machine;
   struct service *service = turn->service;
-  if (service->phase == UNPREPARED && !machine->preparing && turn->now >= machine->prepare_at) {
+  if (service->phase == UNPREPARED) {
+    if (machine->preparing || machine->update.is_busy || turn->now < machine->prepare_at) return;
     machine->preparing = true;
     act(turn, PREPARE, 0);
   } else if (service->phase == WAITING) {
@@ -209,9 +214,9 @@ static void stop(const struct turn *turn) {
   struct service *service = turn->service;
   if (service->phase != RUNNING && service->phase != LAUNCHING) {
     finish(turn);
-  } else if (service->stop == NOT_STOPPING && service->phase == RUNNING && turn->settings->has_pre_stop) {
+  } else if (service->stop == NOT_STOPPING && service->phase == RUNNING && (turn->settings->has_pre_stop || service->leaves == FOR_GOOD)) {
     service->stop = IN_PRE_STOP;
-    service->due = NEVER; // each hook has its own timeout
+    service->due = NEVER; // each hook has its own timeout, and so has a drain
     act(turn, PRE_STOP, 0);
   } else if (service->stop == NOT_STOPPING) {
     send_stop_signal(turn);
@@ -240,13 +245,17 @@ static void take(const struct turn *turn, const struct event *event) {
     case CHECKED: on_checked(turn, event->status == 0); break;
     case PRE_STOP_ENDED: if (turn->service->stop == IN_PRE_STOP) send_stop_signal(turn); break;
     case RESTART: on_restart(turn); break;
+    case WISH: on_wish(turn->machine); break;
+    case STEP_ENDED: on_step_ended(turn->machine); break;
   }
 }
 
 static void power_off_if_over(const struct turn *turn) {
   struct machine *machine = turn->machine;
   int highest = 0;
-  for (int i = 0; i < machine->plan.count; i++) {
+  if (!machine->stopping && machine->update.state == RUNS) return;
+  for (int i = 0; i < MAX_CONTAINERS; i++) {
+    if (machine->services[i].phase == FREE) continue;
     if (machine->services[i].phase != OVER) return;
     if (machine->services[i].status > highest) highest = machine->services[i].status;
   }
@@ -257,9 +266,10 @@ static void power_off_if_over(const struct turn *turn) {
 // Services that an operator restarts stop one at a time, in the opposite order. Returns whether one of them still runs.
 static bool stop_leaving(struct machine *machine, long now, struct actions *actions) {
   bool has_order = false;
-  for (int i = machine->plan.count - 1; i >= 0; i--) {
-    struct turn turn = turn_of(machine, i, now, actions);
-    if (turn.service->leaves && (turn.service->stop != NOT_STOPPING || turn.service->leaves == TO_HEAL || !has_order)) stop(&turn);
+  int order[MAX_CONTAINERS];
+  for (int i = in_order(machine, order) - 1; i >= 0; i--) {
+    struct turn turn = turn_of(machine, order[i], now, actions);
+    if (turn.service->leaves && (turn.service->stop != NOT_STOPPING || turn.service->leaves != BY_ORDER || !has_order)) stop(&turn);
     has_order |= turn.service->leaves == BY_ORDER;
   }
   return has_order;
@@ -269,33 +279,36 @@ void step(struct machine *machine, const struct event *event, struct actions *ac
   actions->count = 0;
   if (machine->off) return;
   struct turn turn = turn_of(machine, event->service, event->now, actions);
+  int order[MAX_CONTAINERS];
   take(&turn, event);
   if (machine->stopping) { // one at a time, in the opposite order; a stop that has begun earlier continues
     bool is_next = true;
-    for (int i = machine->plan.count - 1; i >= 0; i--) {
-      turn = turn_of(machine, i, event->now, actions);
+    for (int i = in_order(machine, order) - 1; i >= 0; i--) {
+      turn = turn_of(machine, order[i], event->now, actions);
       if (turn.service->phase != OVER && (is_next || turn.service->stop != NOT_STOPPING)) stop(&turn);
       is_next &= turn.service->phase == OVER;
     }
   } else if (event->kind != RESTART) { // the next event follows all orders, so that they stop their services in order
-    bool others_leave = stop_leaving(machine, event->now, actions);
-    for (int i = 0; i < machine->plan.count; i++) {
-      turn = turn_of(machine, i, event->now, actions);
-      keep_running(&turn, others_leave);
-    }
+    do {
+      bool others_leave = stop_leaving(machine, event->now, actions);
+      for (int i = 0, count = in_order(machine, order); i < count; i++) {
+        turn = turn_of(machine, order[i], event->now, actions);
+        keep_running(&turn, others_leave);
+      }
+    } while (advance_update(machine, event->now, actions));
   }
   if (machine->stopping || machine->once) power_off_if_over(&turn);
 }
 
 static long deadline_of(const struct machine *machine, const struct service *service) {
   if (machine->stopping || service->leaves) return service->phase != OVER && service->stop != NOT_STOPPING ? service->due : NEVER;
-  if (service->phase == UNPREPARED) return machine->preparing ? NEVER : machine->prepare_at;
+  if (service->phase == UNPREPARED) return machine->preparing || machine->update.is_busy ? NEVER : machine->prepare_at;
   if (service->phase == RUNNING) return service->health.due;
   return service->phase == PAUSING ? service->due : NEVER;
 }
 
 long next_deadline(const struct machine *machine) {
   long first = NEVER;
-  for (int i = 0; i < machine->plan.count; i++) first = earlier(first, deadline_of(machine, &machine->services[i]));
+  for (int i = 0; i < MAX_CONTAINERS; i++) first = earlier(first, deadline_of(machine, &machine->services[i]));
   return first;
 }

@@ -4,7 +4,7 @@ static const char *const VERDICTS[] = {"running", "starting", "healthy", "unheal
 
 static const char *state_of(const struct machine *machine, int index, char detail[TEXT_BYTES]) {
   const struct service *service = &machine->services[index];
-  const struct settings *settings = &machine->plan.services[index];
+  const struct settings *settings = &machine->posts[index].settings;
   detail[0] = 0;
   if (machine->volume_failed) {
     format(detail, TEXT_BYTES,
@@ -28,20 +28,42 @@ static const char *state_of(const struct machine *machine, int index, char detai
   }
   if (service->phase == WAITING && service->dependencies_met < settings->dependency_count) {
     const struct dependency *next = &settings->dependencies[service->dependencies_met];
-    format(detail, TEXT_BYTES, "for %s to be %s", machine->plan.services[next->service].name, CONDITIONS[next->condition]);
+    format(detail, TEXT_BYTES, "for %s to be %s", next->service, CONDITIONS[next->condition]);
   }
   return "waiting";
+}
+
+#define ADD(...) (length += format(lines + length, DESCRIPTION_BYTES - length, __VA_ARGS__))
+
+// Names the first service that lacks its new version.
+static size_t describe_update(const struct machine *machine, char lines[DESCRIPTION_BYTES], size_t length) {
+  const struct update *update = &machine->update;
+  ADD("#version %d\n", (int)machine->plan.version);
+  if (update->state != RUNS) return update->failure[0] ? ADD("#update failed %s\n", update->failure) : length;
+  for (int i = 0; i < machine->plan.count; i++) {
+    const struct settings *wish = &machine->plan.services[i];
+    int index = find_serving(machine, wish->name);
+    if (index < 0 || machine->posts[index].trial || !(update->rejected[i] || equal(machine->posts[index].settings.digest, wish->digest))) {
+      return ADD("#update runs %s\n", wish->name);
+    }
+  }
+  return ADD("#update runs\n");
 }
 
 size_t describe(const struct machine *machine, char lines[DESCRIPTION_BYTES]) {
   size_t length = 0;
   for (int i = 0; i < machine->plan.count; i++) {
-    const struct settings *settings = &machine->plan.services[i];
+    int index = find_serving(machine, machine->plan.services[i].name);
+    if (index < 0) {
+      ADD("%s waiting for its update\n", machine->plan.services[i].name);
+      continue;
+    }
+    const struct settings *settings = &machine->posts[index].settings;
     char detail[TEXT_BYTES];
-    const char *state = state_of(machine, i, detail), *joint = detail[0] && settings->remark[0] ? "; " : "";
-    length += format(lines + length, DESCRIPTION_BYTES - length, "%s %s %s%s%s\n", settings->name, state, detail, joint, settings->remark);
-    int restarts = machine->services[i].restarts;
-    if (restarts > 0) length += format(lines + length, DESCRIPTION_BYTES - length, "#restarts %s %d\n", settings->name, restarts);
+    const char *state = state_of(machine, index, detail), *joint = detail[0] && settings->remark[0] ? "; " : "";
+    ADD("%s %s %s%s%s\n", settings->name, state, detail, joint, settings->remark);
+    if (machine->services[index].restarts > 0) ADD("#restarts %s %d\n", settings->name, machine->services[index].restarts);
+    ADD("#image %s %s\n", settings->name, settings->image);
   }
-  return length;
+  return describe_update(machine, lines, length);
 }

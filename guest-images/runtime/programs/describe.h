@@ -3,8 +3,8 @@
 
 #include "decide.h"
 
-enum { DESCRIPTION_BYTES = MAX_SERVICES * 700 };
+enum { DESCRIPTION_BYTES = MAX_SERVICES * 1100 };
 
 // Writes a line for each service: its name, its state, and what people should know. One that has been restarted also gets
-// "#restarts NAME COUNT". Returns the length.
+// "#restarts NAME COUNT". Lines with "#image", "#version" and "#update" follow. Returns the length.
 size_t describe(const struct machine *machine, char lines[DESCRIPTION_BYTES]);

@@ -2,7 +2,7 @@
 
 #include "plan.h"
 
-enum { MAX_JOBS = 8 * MAX_SERVICES, MAX_ORPHANS = 1024, CANNOT_RUN = 126 };
+enum { MAX_JOBS = 8 * MAX_CONTAINERS, MAX_ORPHANS = 1024, CANNOT_RUN = 126 };
 
 const char *const *environment;
 

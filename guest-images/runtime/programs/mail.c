@@ -6,6 +6,8 @@
 enum { TIOCSCTTY = 0x540e, TIOCSWINSZ = 0x5414, TIOCSPTLCK = 0x40045431, TIOCGPTPEER = 0x5441 };
 
 enum { START = 1, WRITE, READ, CLOSE };
+enum { UNANSWERED = 2 }; // the id of each part of a large write, except the last one
+enum { SOL_SOCKET = 1, SO_RCVBUFFORCE = 33, SYS_setsockopt = BY_ARCHITECTURE(208, 54) };
 enum { DONE, UNKNOWN_COMMAND, BUSY };
 enum { STDOUT = 1, STDERR, EXIT };
 
@@ -13,6 +15,7 @@ enum {
   MAX_DATA_BYTES = 16 << 10,
   OUTPUT_BYTES = 60 << 10,
   RECORD_HEADER_BYTES = 3,
+  WINDOW_BYTES = 1 << 20, // of input that may be under way; the answer to START tells the host
   MAX_COMMANDS = 16,
   MAX_ARGUMENTS = 4096,
   // A read without output is answered after a while. A client that has died has its command ended.
@@ -68,6 +71,7 @@ static int open_streams(struct command *command, const uint16_t size[4], int the
     *ours = ends[i == 0];
     theirs[i] = ends[i != 0];
     call(SYS_fcntl, *ours, F_SETFL, O_NONBLOCK);
+    if (i == 0) call(SYS_fcntl, *ours, F_SETPIPE_SZ, 2 * WINDOW_BYTES);
   }
   return 1;
 }
@@ -196,7 +200,8 @@ static void serve(uint64_t id, struct message *request, size_t length) {
     return;
   }
   if (request->kind == WRITE) write_input(command, request, length);
-  answer(id, DONE, command->input_end, NULL, 0);
+  uint32_t window = WINDOW_BYTES;
+  if (id != UNANSWERED) answer(id, DONE, command->input_end, (char *)&window, request->kind == START ? sizeof window : 0);
   if (request->kind == CLOSE) forget(command);
 }
 
@@ -245,6 +250,8 @@ static int wait_for_work(long deadline) {
 int main(void) {
   block_signals(SIGNAL_BIT(SIGPIPE));
   card = checked("eth0", open_card(true));
+  int queue_bytes = 2 * WINDOW_BYTES;
+  system_call(SYS_setsockopt, card, SOL_SOCKET, SO_RCVBUFFORCE, (long)&queue_bytes, sizeof queue_bytes, 0);
   for (long answer_at = 0;;) {
     long now = now_millis(), deadline = NEVER;
     int is_due = now >= answer_at;

@@ -71,7 +71,7 @@ void show_output(struct output *output, long now) {
   long length = call(SYS_read, output->pipe, (long)portion, sizeof portion);
   if (length == -EAGAIN) return;
   for (long i = 0; i < length; i++) {
-    output->line[output->held++] = portion[i];
+    output->line[output->held++] = output->last[output->total++ % sizeof output->last] = portion[i];
     if (portion[i] == '\n' || output->held == sizeof output->line) put_held(output);
   }
   if (!output->label) put_held(output);
@@ -85,6 +85,14 @@ void end_output(struct output *output) {
   if (output->pipe) call(SYS_ioctl, output->pipe, FIONREAD, (long)&bytes);
   output->left = bytes;
   if (bytes == 0) close_output(output);
+}
+
+void save_last_output(const struct output *output, const char *path) {
+  size_t end = output->total % sizeof output->last;
+  int file = system_call(SYS_openat, AT_FDCWD, (long)path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600, 0, 0);
+  if (output->total > end) call(SYS_write, file, (long)output->last + end, sizeof output->last - end);
+  call(SYS_write, file, (long)output->last, end);
+  close_if_open(&file);
 }
 
 void show_lines(const char *label, const char *text) {

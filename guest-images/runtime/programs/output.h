@@ -10,6 +10,8 @@ struct output {
   long rests_until;  // lines gather in the pipe meanwhile, so that a service does not wake the supervisor for each
   size_t held;
   char line[16 << 10];
+  size_t total;
+  char last[2 << 10]; // a ring with the last bytes
 };
 
 // Returns the container's end of a new pipe, or an error.
@@ -18,6 +20,8 @@ int open_output(struct output *output, const char *label);
 void show_output(struct output *output, long now);
 // Makes the output end with what the pipe has. A process that has outlived its container could keep the pipe open.
 void end_output(struct output *output);
+// Writes the last bytes to a new file.
+void save_last_output(const struct output *output, const char *path);
 // Shows a text as whole lines of a container.
 void show_lines(const char *label, const char *text);
 

@@ -19,25 +19,28 @@ static bool read_choice(const char *const *names, const char *value, unsigned *c
 }
 
 // The value is CONDITION SERVICE.
-static bool read_dependency(const struct plan *plan, struct settings *service, const char *value, bool required) {
+static bool read_dependency(struct settings *service, const char *value, bool required) {
   for (enum condition condition = 0; CONDITIONS[condition]; condition++) {
     const char *rest = after(value, CONDITIONS[condition]);
-    int other = rest && *rest == ' ' ? find_service(plan, rest + 1) : -1;
-    if (other < 0 || service->dependency_count == MAX_SERVICES) continue;
-    service->dependencies[service->dependency_count++] = (struct dependency){other, condition, required};
+    if (!rest || *rest != ' ' || service->dependency_count == MAX_SERVICES) continue;
+    service->dependencies[service->dependency_count++] = (struct dependency){rest + 1, condition, required};
     return true;
   }
   return false;
 }
 
-static bool read_setting(const struct plan *plan, struct settings *service, const char *word) {
+static bool read_setting(struct settings *service, const char *word) {
   const char *value;
   if ((value = after(word, "restart="))) return read_choice(RESTARTS, value, &service->restart);
   if ((value = after(word, "heal="))) return read_choice(HEALS, value, &service->heal);
-  if ((value = after(word, "requires="))) return read_dependency(plan, service, value, true);
-  if ((value = after(word, "prefers="))) return read_dependency(plan, service, value, false);
+  if ((value = after(word, "requires="))) return read_dependency(service, value, true);
+  if ((value = after(word, "prefers="))) return read_dependency(service, value, false);
 
-  if ((value = after(word, "remark="))) service->remark = value;
+  if ((value = after(word, "service="))) service->name = value;
+  else if ((value = after(word, "digest="))) service->digest = value;
+  else if ((value = after(word, "starts_first="))) service->starts_first = equal(value, "true");
+  else if ((value = after(word, "image="))) service->image = value;
+  else if ((value = after(word, "remark="))) service->remark = value;
   else if ((value = after(word, "folder="))) service->folder = value;
   else if ((value = after(word, "max_restarts="))) service->max_restarts = leading_number(value);
   else if ((value = after(word, "stop_signal_name="))) service->stop_signal_name = value;
@@ -58,13 +61,27 @@ static bool read_setting(const struct plan *plan, struct settings *service, cons
 
 const char *read_plan(struct plan *plan, const char *words, size_t bytes) {
   if (bytes == 0 || words[bytes - 1] != 0) return "its end";
-  for (const char *word = words; word < words + bytes; word += length_of(word) + 1) {
-    const char *name = after(word, "service=");
-    if (name && plan->count < MAX_SERVICES) {
-      plan->services[plan->count++].name = name;
-    } else if (plan->count == 0 || !read_setting(plan, &plan->services[plan->count - 1], word)) {
+  *plan = (struct plan){0};
+  for (const char *word = words, *value; word < words + bytes; word += length_of(word) + 1) {
+    if (after(word, "service=")) {
+      if (plan->count == MAX_SERVICES) return word;
+      plan->services[plan->count++].words = word;
+    }
+    if (plan->count > 0) {
+      struct settings *service = &plan->services[plan->count - 1];
+      service->bytes += length_of(word) + 1;
+      if (service->bytes > MAX_WORDS_BYTES || !read_setting(service, word)) return word;
+    } else if ((value = after(word, "version="))) {
+      plan->version = leading_number(value);
+    } else if (!(plan->failure = after(word, "failure="))) {
       return word;
     }
   }
   return NULL;
+}
+
+void copy_settings(struct settings *to, char words[MAX_WORDS_BYTES], const struct settings *from) {
+  copy(words, from->words, from->bytes);
+  *to = (struct settings){.words = words, .bytes = from->bytes};
+  for (const char *word = words; word < words + to->bytes; word += length_of(word) + 1) read_setting(to, word);
 }

@@ -3,7 +3,8 @@
 
 #include "text.h"
 
-enum { MAX_SERVICES = 16 };
+// During an update, a service may have two containers.
+enum { MAX_SERVICES = 16, MAX_CONTAINERS = 2 * MAX_SERVICES, MAX_WORDS_BYTES = 64 << 10 };
 
 enum restart { RESTART_DEFAULT, RESTART_NO, RESTART_ON_FAILURE, RESTART_ALWAYS };
 // Which unhealthy service is restarted. One that has never been healthy may only have a wrong check.
@@ -12,14 +13,18 @@ enum condition { IS_STARTED, IS_HEALTHY, IS_COMPLETED };
 extern const char *const CONDITIONS[];
 
 struct dependency {
-  int service;
+  const char *service;
   enum condition condition;
   bool required; // otherwise the service starts even if the other one fails
 };
 
 // Times are in milliseconds.
 struct settings {
-  const char *name, *remark, *folder, *stop_signal_name;
+  const char *words; // those of this service, from service=NAME on
+  size_t bytes;
+  const char *name, *image, *remark, *folder, *stop_signal_name;
+  const char *digest; // another one needs a new container
+  bool starts_first;  // that container starts beside the old one
   struct dependency dependencies[MAX_SERVICES];
   int dependency_count;
   enum restart restart;
@@ -36,9 +41,13 @@ struct settings {
 struct plan {
   struct settings services[MAX_SERVICES];
   int count;
+  long version;
+  const char *failure; // of the update to this version, if a boot has followed it; or NULL
 };
 
-// Fills a zeroed plan, which then points into the words. Returns the first word that it does not understand, or NULL.
+// Fills a plan, which then points into the words. Returns the first word that it does not understand, or NULL.
 const char *read_plan(struct plan *plan, const char *words, size_t bytes);
+// Fills in settings that outlive their plan, and point into other words.
+void copy_settings(struct settings *to, char words[MAX_WORDS_BYTES], const struct settings *from);
 // Returns -1 for an unknown name.
 int find_service(const struct plan *plan, const char *name);

@@ -1,5 +1,6 @@
 // The first process of a guest with services. It turns what happens into events for decide.c, and carries out the actions.
-// SIGUSR2 stops the services and powers off. SIGUSR1 restarts the services whose bundles have the file 'restart'.
+// SIGUSR2 stops the services and powers off. SIGUSR1 restarts the services that have a file in /run/restart.
+// SIGHUP begins an update to /services/.plan.
 //
 // Usage: supervisor [once]
 
@@ -15,9 +16,9 @@ enum { REPORT_MILLIS = 1000 };
 enum { CONSOLE = 0, SEEK_END = 2 };
 
 static struct machine machine;
-static struct container containers[MAX_SERVICES];
+static struct container containers[MAX_CONTAINERS];
 static struct pressure pressure;
-static struct job preparation, mail, shell;
+static struct job preparation, update_step, mail, shell;
 static int signals;
 static bool has_card, has_keyboard = true, is_ready;
 static long now, report_at;
@@ -28,18 +29,50 @@ __attribute__((noreturn)) static void power_off(int status) {
   become(COMMAND(HERE "power-off", number));
 }
 
+static void prepare_containers(void) {
+  const char *command[MAX_CONTAINERS + 2] = {HERE "prepare"};
+  int count = 1;
+  for (int i = 0; i < MAX_CONTAINERS; i++) {
+    if (machine.services[i].phase == UNPREPARED) command[count++] = machine.posts[i].id;
+  }
+  start_job(&preparation, command);
+}
+
+// A single service needs no label.
+static void label(int index) {
+  containers[index].label = containers[index].output.label = machine.plan.count > 1 ? machine.posts[index].settings.name : NULL;
+}
+
 static void carry_out(const struct action *action) {
   struct container *container = &containers[action->service];
-  const char *name = container->settings->name;
+  const struct post *post = &machine.posts[action->service];
   switch (action->kind) {
-    case SAY: say_about(name, action->text); break;
-    case PREPARE: start_job(&preparation, COMMAND(HERE "prepare")); break;
-    case LAUNCH: launch_container(container); break;
-    case POST_START: start_job(&container->post_start, COMMAND(HERE "request", "hooks", name, "after_start")); break;
+    case SAY: say_about(post->settings.name, action->text); break;
+    case PREPARE: prepare_containers(); break;
+    case LAUNCH:
+      container->settings = &post->settings;
+      container->id = post->id;
+      label(action->service);
+      launch_container(container);
+      break;
+    case POST_START: start_job(&container->post_start, COMMAND(HERE "request", "hooks", post->id, "after_start")); break;
     case CHECK: check_container(container); break;
     case SIGNAL_CHECK: abort_check(container, action->number); break;
-    case PRE_STOP: start_job(&container->pre_stop, COMMAND(HERE "request", "hooks", name, "before_stop")); break;
+    case PRE_STOP:
+      if (post->role == RETIRES) start_job(&container->pre_stop, COMMAND(HERE "update", "drain", post->id));
+      else start_job(&container->pre_stop, COMMAND(HERE "request", "hooks", post->id, "before_stop"));
+      break;
     case SIGNAL: signal_job(&container->first_process, action->number); break;
+    case ACCEPT: start_job(&update_step, COMMAND(HERE "update", "accept", post->id)); break;
+    case FAIL:
+      save_last_output(&container->output, "/run/failed-output");
+      start_job(&update_step, COMMAND(HERE "update", "fail", post->id));
+      break;
+    case REMOVE:
+      forget_container(container);
+      start_job(&update_step, COMMAND(HERE "update", "remove", post->id));
+      break;
+    case TIDY: start_job(&update_step, COMMAND(HERE "update", "tidy", action->number ? "failed" : "works")); break;
     case POWER_OFF: power_off(action->number);
   }
 }
@@ -69,24 +102,53 @@ static void on_prepared(void) {
     say(line);
     is_ready = true;
   }
-  for (int i = 0; i < machine.plan.count; i++) {
-    if (machine.services[i].phase != UNPREPARED) continue;
-    handle((struct event){.kind = PREPARED, .service = i, .problem = problem_of(machine.plan.services[i].name)});
+  bool was_asked[MAX_CONTAINERS]; // an update may add a container after each event
+  for (int i = 0; i < MAX_CONTAINERS; i++) was_asked[i] = machine.services[i].phase == UNPREPARED;
+  for (int i = 0; i < MAX_CONTAINERS; i++) {
+    if (was_asked[i]) handle((struct event){.kind = PREPARED, .service = i, .problem = problem_of(machine.posts[i].id)});
   }
+}
+
+static const char *restart_order(int service) {
+  static char path[100];
+  FORMAT(path, "/run/restart/%s", machine.plan.services[service].name);
+  return path;
 }
 
 // The file is deleted last, because the request then ends, and the host looks at the report.
 static void on_restart(void) {
   bool is_ordered[MAX_SERVICES];
   for (int i = 0; i < machine.plan.count; i++) {
-    is_ordered[i] = *read_text(in_bundle(machine.plan.services[i].name, "restart"));
-    if (is_ordered[i]) handle((struct event){.kind = RESTART, .service = i});
+    int index = find_serving(&machine, machine.plan.services[i].name);
+    is_ordered[i] = *read_text(restart_order(i));
+    if (is_ordered[i] && index >= 0) handle((struct event){.kind = RESTART, .service = index});
   }
   handle((struct event){.kind = TIME});
   send_report();
   for (int i = 0; i < machine.plan.count; i++) {
-    if (is_ordered[i]) call(SYS_unlinkat, AT_FDCWD, (long)in_bundle(machine.plan.services[i].name, "restart"), 0);
+    if (is_ordered[i]) call(SYS_unlinkat, AT_FDCWD, (long)restart_order(i), 0);
   }
+}
+
+// The containers have copies of their words, so the last plan can go.
+static void load_plan(void) {
+  static long words, bytes;
+  if (words > 0) call(SYS_munmap, words, bytes, 0);
+  int file = open_path("/services/.plan", O_RDONLY);
+  bytes = call(SYS_lseek, file, 0, SEEK_END);
+  words = system_call(SYS_mmap, 0, bytes, PROT_READ, MAP_PRIVATE, file, 0);
+  const char *wrong = words < 0 ? "its beginning" : read_plan(&machine.plan, (const char *)words, bytes);
+  close_if_open(&file);
+  if (wrong) {
+    char line[TEXT_BYTES];
+    FORMAT(line, "cannot read /services/.plan at %s; build the guest again", wrong);
+    say(line);
+    power_off(1);
+  }
+  for (int i = 0; i < MAX_CONTAINERS; i++) {
+    if (containers[i].has_run) label(i);
+  }
+  handle((struct event){.kind = WISH});
 }
 
 static void on_signal(void) {
@@ -96,6 +158,7 @@ static void on_signal(void) {
   while (call(SYS_read, signals, (long)&signal, sizeof signal) > 0) {
     if (signal.number == SIGUSR2) handle((struct event){.kind = STOP});
     if (signal.number == SIGUSR1) on_restart();
+    if (signal.number == SIGHUP) load_plan();
   }
   reap_jobs();
 }
@@ -121,8 +184,12 @@ static void do_what_is_due(void) {
   take_end(&mail);
   take_end(&shell);
   if (take_end(&preparation)) on_prepared();
-  for (int i = 0; i < machine.plan.count; i++) {
-    for (struct event event = {.service = i}; next_event(&containers[i], &event);) handle(event);
+  if (take_end(&update_step)) {
+    read_warnings();
+    handle((struct event){.kind = STEP_ENDED});
+  }
+  for (int i = 0; i < MAX_CONTAINERS; i++) {
+    for (struct event event = {.service = i}; machine.services[i].phase != FREE && next_event(&containers[i], &event);) handle(event);
   }
   if (now >= next_deadline(&machine)) handle((struct event){.kind = TIME});
   if (now >= report_at) look_around_and_report();
@@ -139,13 +206,15 @@ static void serve_stalls(struct pressure *watched, short found) {
 
 static void await_and_serve_files(void) {
   enum { SIGNALS, KEYBOARD, STALLS, OF_SERVICES };
-  struct awaited files[OF_SERVICES + 3 * MAX_SERVICES], *outputs = files + OF_SERVICES;
-  struct awaited *syslogs = outputs + machine.plan.count, *stalls = syslogs + machine.plan.count;
+  int count = MAX_CONTAINERS;
+  while (count > 0 && machine.services[count - 1].phase == FREE) count--;
+  struct awaited files[OF_SERVICES + 3 * MAX_CONTAINERS], *outputs = files + OF_SERVICES;
+  struct awaited *syslogs = outputs + count, *stalls = syslogs + count;
   long deadline = has_untaken_ends() ? now : earlier(report_at, next_deadline(&machine));
   files[SIGNALS] = if_open(signals, POLLIN);
   files[KEYBOARD] = (struct awaited){has_keyboard && !shell.process ? CONSOLE : -1, POLLIN, 0};
   files[STALLS] = if_open(pressure.stalls, POLLPRI);
-  for (int i = 0; i < machine.plan.count; i++) {
+  for (int i = 0; i < count; i++) {
     const struct output *output = &containers[i].output;
     bool rests = now < output->rests_until;
     if (rests) deadline = earlier(deadline, output->rests_until);
@@ -154,10 +223,10 @@ static void await_and_serve_files(void) {
     stalls[i] = if_open(containers[i].pressure.stalls, POLLPRI);
   }
 
-  await_files(files, OF_SERVICES + 3 * machine.plan.count, deadline);
+  await_files(files, OF_SERVICES + 3 * count, deadline);
   now = now_millis();
 
-  for (int i = 0; i < machine.plan.count; i++) {
+  for (int i = 0; i < count; i++) {
     if (syslogs[i].found) show_syslog(containers[i].syslog, containers[i].label);
     if (outputs[i].found) show_output(&containers[i].output, now);
     serve_stalls(&containers[i].pressure, stalls[i].found);
@@ -167,34 +236,17 @@ static void await_and_serve_files(void) {
   if (files[SIGNALS].found) on_signal();
 }
 
-static void load_plan(void) {
-  int file = open_path("/services/.plan", O_RDONLY);
-  long bytes = call(SYS_lseek, file, 0, SEEK_END), words = system_call(SYS_mmap, 0, bytes, PROT_READ, MAP_PRIVATE, file, 0);
-  const char *wrong = words < 0 ? "its beginning" : read_plan(&machine.plan, (const char *)words, bytes);
-  close_if_open(&file);
-  if (wrong) {
-    char line[TEXT_BYTES];
-    FORMAT(line, "cannot read /services/.plan at %s; build the guest again", wrong);
-    say(line);
-    power_off(1);
-  }
-  for (int i = 0; i < machine.plan.count; i++) {
-    containers[i].settings = &machine.plan.services[i];
-    containers[i].label = machine.plan.count > 1 ? machine.plan.services[i].name : NULL;
-  }
-}
-
 int main(int argc, char **argv) {
-  uint64_t awaited = SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGUSR1) | SIGNAL_BIT(SIGUSR2);
+  uint64_t awaited = SIGNAL_BIT(SIGCHLD) | SIGNAL_BIT(SIGHUP) | SIGNAL_BIT(SIGUSR1) | SIGNAL_BIT(SIGUSR2);
   environment = (const char *const *)argv + argc + 1;
   machine.once = argc > 1 && equal(argv[1], "once");
   open_console();
-  load_plan();
   block_signals(awaited);
   signals = checked("signalfd", system_call(SYS_signalfd4, -1, (long)&awaited, sizeof awaited, O_NONBLOCK | O_CLOEXEC, 0, 0));
   has_card = open_reports();
   watch_pressure(&pressure, NULL);
-  for (now = now_millis();;) {
+  now = now_millis();
+  for (load_plan();;) {
     do_what_is_due();
     await_and_serve_files();
   }

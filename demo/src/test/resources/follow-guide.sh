@@ -61,7 +61,8 @@ fetch() { # ADDRESS PORT PATH: one attempt
   printf 'GET %s HTTP/1.0\r\n\r\n' "$3" >&3
   cat <&3
 }
-export FOLDER STARTED=$EPOCHSECONDS
+RESOURCES=$(realpath "${BASH_SOURCE[0]%/*}")
+export FOLDER RESOURCES STARTED=$EPOCHSECONDS
 export -f at ssh scp psql visit curl fetch
 
 # kill_host HOST: like a power failure.

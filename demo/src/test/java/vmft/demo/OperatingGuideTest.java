@@ -11,6 +11,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Follows guides word for word in tools/lab. */
 @Tag("end-to-end")
@@ -35,6 +37,12 @@ class OperatingGuideTest {
   void composeFileKeepsItsAddressesWhenItsPrimaryFreezes() throws Exception {
     buildImage("--parts", "--package", "busybox-static");
     followOnHosts("addresses.md");
+  }
+
+  @Test
+  void updatesFailNoRequestAndCloseNoSession() throws Exception {
+    buildImage("--parts", "--package", "busybox-static");
+    followOnHosts("updates.md");
   }
 
   @Test
@@ -90,9 +98,22 @@ class OperatingGuideTest {
 
   @Test
   @Tag("campaign")
-  void hostsUndoAnInterruptedReplacement() throws Exception {
+  void hostsFinishAnInterruptedReplacement() throws Exception {
     buildImage("--parts", "--package", "busybox");
     followOnHosts("interrupted.md");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "--durable"})
+  @Tag("campaign")
+  void updatesEndWholeWhateverDies(String options) throws Exception {
+    buildImage("--parts", "--package", "busybox-static");
+    String command =
+        "    admin$ $RESOURCES/soak-updates.sh %d %s%n"
+            .formatted(Integer.getInteger("vmft.updates", 100), options);
+    guide.follow(
+        List.of(
+            RESOURCES.resolve("hosts.md"), Files.writeString(folder.resolve("soak.md"), command)));
   }
 
   @Test

@@ -46,7 +46,7 @@ final class QuestionCodec {
    * An order to take a snapshot names the guest's files. Releases up to the third preview accept
    * 100.
    */
-  private static final int MAX_SUBJECT_BYTES = 32_000;
+  private static final int MAX_SUBJECT_BYTES = 1_000_000;
 
   private QuestionCodec() {}
 

@@ -208,9 +208,10 @@ class FramesTest {
   }
 
   @Test
-  void rejectsLongQuestion() {
-    byte[] frame = encoder.encode(new Question("x".repeat(32_001)));
-    assertRefused(frame, "question: expected at most 32000 bytes, found 32001");
+  void rejectsLongQuestion() throws MalformedDataException {
+    assertThat(decoder.decode(ByteBuffer.wrap(encoder.encode(new Question("first"))))).isPresent();
+    byte[] frame = encoder.encode(new Question("x".repeat(1_000_001)));
+    assertRefused(frame, "question: expected at most 1000000 bytes, found 1000001");
   }
 
   @Test

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -12,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import vmft.channel.Frames;
 import vmft.channel.HostAndPort;
 import vmft.channel.Message;
 import vmft.channel.Message.Question;
@@ -38,7 +40,8 @@ public final class RepeatedInquiry implements LogChannel.Listener {
    */
   private record Peer(HostAndPort replica, TlsSettings tls, long lane) {}
 
-  private record Ask(String subject, Duration patience, Duration silence, int maxBytes) {}
+  private record Ask(
+      String subject, Duration patience, Duration silence, int maxBytes, String opener) {}
 
   /** One wait for the next question. */
   private record Pause(RepeatedInquiry connection, long sinceNanos) {}
@@ -70,7 +73,7 @@ public final class RepeatedInquiry implements LogChannel.Listener {
    */
   public static String ask(HostAndPort replica, TlsSettings tls, String subject, Duration patience)
       throws IOException {
-    Ask ask = new Ask(subject, patience, patience, Inquiry.MAX_TEXT_BYTES);
+    Ask ask = new Ask(subject, patience, patience, Inquiry.MAX_TEXT_BYTES, null);
     return new String(ask(new Peer(replica, tls, 0), ask), UTF_8);
   }
 
@@ -88,8 +91,25 @@ public final class RepeatedInquiry implements LogChannel.Listener {
       Duration silence,
       int maxBytes)
       throws IOException {
+    return askBytes(replica, tls, subject, patience, silence, maxBytes, null);
+  }
+
+  /**
+   * The same for a subject that may be too long for the first frame of a connection.
+   *
+   * @param opener a short subject without an effect, which precedes such a one; null for none
+   */
+  public static byte[] askBytes(
+      HostAndPort replica,
+      TlsSettings tls,
+      String subject,
+      Duration patience,
+      Duration silence,
+      int maxBytes,
+      String opener)
+      throws IOException {
     Peer peer = new Peer(replica, tls, Thread.currentThread().getId());
-    return ask(peer, new Ask(subject, patience, silence, maxBytes));
+    return ask(peer, new Ask(subject, patience, silence, maxBytes, opener));
   }
 
   private static byte[] ask(Peer peer, Ask ask) throws IOException {
@@ -115,6 +135,12 @@ public final class RepeatedInquiry implements LogChannel.Listener {
     try {
       if (channel == null) {
         channel = client.connect(peer.replica, 0, ask.patience, this);
+        if (ask.opener != null && ask.subject.length() > Frames.MAX_FIRST_PAYLOAD_BYTES / 2) {
+          last = new Inquiry(OutputStream.nullOutputStream(), Inquiry.MAX_TEXT_BYTES);
+          channel.send(new Question(ask.opener));
+          last.await(peer.replica, ask.silence);
+          last = new Inquiry(answer, ask.maxBytes);
+        }
       } else if (!channel.isOpen()) {
         last.onClosed("it has closed the connection");
       }

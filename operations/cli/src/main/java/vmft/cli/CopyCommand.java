@@ -1,23 +1,18 @@
 package vmft.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.BufferedOutputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.FileProblem;
 import vmft.core.Program;
@@ -46,7 +41,6 @@ final class CopyCommand extends Subcommand {
   private static final Pattern IN_MACHINE = Pattern.compile("(\\w[\\w.@-]*):(.*)", Pattern.DOTALL);
   private static final String PROGRAM = "/usr/lib/vmft/copy";
   private static final int NO_SUCH_PROGRAM = 127;
-  private static final int MAX_ERROR_BYTES = 1 << 16;
 
   @Parameters(index = "0", paramLabel = "FROM", description = "A path of this host, or NAME:PATH.")
   private String from;
@@ -90,8 +84,11 @@ final class CopyCommand extends Subcommand {
                 if (outward) {
                   copyOut(route, List.of("machine", PROGRAM, "out", chosen, path), target);
                 } else {
-                  copyIn(
-                      route, List.of("machine", PROGRAM, "in", chosen, path, nameOf(from)), source);
+                  run(
+                      route,
+                      List.of("machine", PROGRAM, "in", chosen, path, nameOf(from)),
+                      out -> Transfer.pack(source, out),
+                      OutputStream.nullOutputStream());
                 }
                 return ExitStatus.OK.code();
               } catch (IOException | InvalidPathException e) {
@@ -138,7 +135,7 @@ final class CopyCommand extends Subcommand {
     archive.toFile().deleteOnExit();
     try {
       try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(archive))) {
-        finish(GuestCommand.start(route, GuestCommand.Window.NONE, words), out);
+        run(route, words, nothing -> {}, out);
       }
       Transfer.unpack(archive, target, this::note);
     } finally {
@@ -146,71 +143,17 @@ final class CopyCommand extends Subcommand {
     }
   }
 
-  private void copyIn(GuestCommand.Route route, List<String> words, CopiedFiles source)
+  private static void run(
+      GuestCommand.Route route, List<String> words, GuestCommand.Input input, OutputStream out)
       throws IOException, InterruptedException {
-    GuestCommand running = GuestCommand.start(route, GuestCommand.Window.NONE, words);
-    AtomicReference<IOException> failure = new AtomicReference<>();
-    Daemon.start(
-        "cp-input",
-        () -> {
-          try {
-            OutputStream out =
-                new BufferedOutputStream(running.input(), GuestCommand.MAX_DATA_BYTES);
-            Transfer.pack(source, out);
-            out.close(); // not after a failure: the guest must not take a part for the whole
-          } catch (IOException | VmftException e) {
-            failure.set(
-                e instanceof IOException known ? known : new IOException(e.getMessage(), e));
-            running.close();
-          }
-        });
     try {
-      finish(running, OutputStream.nullOutputStream());
-    } catch (Refused e) {
-      throw e;
-    } catch (IOException e) {
-      throw failure.get() == null ? e : failure.get();
-    }
-  }
-
-  private static void finish(GuestCommand running, OutputStream out)
-      throws IOException, InterruptedException {
-    LastLine errors = new LastLine();
-    try {
-      int status = running.readInto(out, errors);
-      if (status != 0) {
-        throw new Refused(
-            status == NO_SUCH_PROGRAM
-                ? Program.named(
-                    "an earlier release has built its guest; repeat its ./vmft up first")
-                : errors.text());
-      }
-    } finally {
-      running.close();
-    }
-  }
-
-  /** The guest has said why it has failed. */
-  private static final class Refused extends IOException {
-    Refused(String why) {
-      super(why);
-    }
-  }
-
-  private static final class LastLine extends ByteArrayOutputStream {
-    @Override
-    public synchronized void write(byte[] bytes, int offset, int length) {
-      if (size() > MAX_ERROR_BYTES) {
-        reset();
-      }
-      super.write(bytes, offset, length);
-    }
-
-    String text() {
-      return toString(UTF_8)
-          .lines()
-          .reduce((earlier, later) -> later)
-          .orElse("its guest has ended the copy");
+      GuestCommand.run(route, words, input, out);
+    } catch (GuestCommand.Refused e) {
+      throw e.status() == NO_SUCH_PROGRAM
+          ? new IOException(
+              Program.named("an earlier release has built its guest; repeat its ./vmft up first"),
+              e)
+          : e;
     }
   }
 }

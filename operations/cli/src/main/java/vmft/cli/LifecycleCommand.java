@@ -254,14 +254,15 @@ abstract class LifecycleCommand extends Subcommand {
       description = {
         "Return a machine's services to their previous version.",
         "",
-        "That is the last other one that 'up' has started on this host. The volume stays as it is."
+        "That needs no boot, unless the last 'up' has booted the machine. The volume stays as it is."
       })
   static final class Rollback extends LifecycleCommand {
     @Override
     String change(Registry registry, String machine, Consumer<String> notes)
         throws IOException, InterruptedException {
-      new ServiceOperator(registry, machine, notes).rollBack();
-      return UpCommand.awaitProtection(registry, machine, false, notes);
+      return new ServiceOperator(registry, machine, notes).rollBack()
+          ? UpCommand.awaitProtection(registry, machine, false, notes)
+          : machine + " has its previous version again.";
     }
 
     @Override

@@ -34,8 +34,9 @@ import vmft.tls.TlsSettings;
  * same as with {@code --detach} on a list of hosts.
  *
  * @param logs empty for the machine's own folder
+ * @param update what the command has done so far
  */
-record LocalUp(UpArguments up, Optional<Path> logs) {
+record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update) {
   static final String LIMIT = "One computer protects against the loss of a process only.";
 
   /** Runs a new machine that is named after its guest: NAME, or else NAME-2 and so on. */
@@ -120,8 +121,7 @@ record LocalUp(UpArguments up, Optional<Path> logs) {
             options,
             registry -> {
               boolean isUpdate = describe(registry, machine, order);
-              return UpCommand.awaitProtection(
-                  registry, machine.name(), isUpdate, up.command()::note);
+              return up.awaitEnd(registry, update, isUpdate, up.command()::note);
             });
     if (up.upOptions().detaches()) {
       up.command().println(protection);

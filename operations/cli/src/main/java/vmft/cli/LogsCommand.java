@@ -185,12 +185,9 @@ final class LogsCommand extends Subcommand {
   }
 
   private static List<String> services(KeptLogs kept, Optional<ReplicaReport> live) {
-    return kept.blueprint()
-        .map(Blueprint::serviceNames)
-        .or(
-            () ->
-                live.map(ReplicaReport::services)
-                    .map(it -> it.services().stream().map(ServicesReport.Service::name).toList()))
+    return live.map(ReplicaReport::services)
+        .map(it -> it.services().stream().map(ServicesReport.Service::name).toList())
+        .or(() -> kept.blueprint().map(Blueprint::serviceNames))
         .orElse(List.of());
   }
 

@@ -124,6 +124,9 @@ public final class MachineOptions {
   private GuestImage loaded;
   private MachineConfig inside;
 
+  /** See {@link #useNoGuest}. */
+  private Optional<ServiceGuest> unbuilt = Optional.empty();
+
   /** Name or file of the guest; null if options name its files. */
   public String guest() {
     if (guest == null
@@ -144,6 +147,19 @@ public final class MachineOptions {
   /** The guest has just been built. Its folder has the name that was typed. */
   void useGuest(Path built) {
     guest = built.toString();
+    forgetLoaded(Optional.empty());
+  }
+
+  /** The name that was typed means only a running machine, which may get these services. */
+  void useNoGuest(ServiceGuest services) {
+    forgetLoaded(Optional.of(services));
+  }
+
+  private void forgetLoaded(Optional<ServiceGuest> services) {
+    unbuilt = services;
+    folder = services.isPresent() ? NO_FOLDER : null;
+    inside = null;
+    loaded = null;
   }
 
   /** The name that was typed is that of a guest which has not been built. */
@@ -154,7 +170,8 @@ public final class MachineOptions {
   /** Empty unless the guest has services. */
   Optional<ServiceGuest> services() {
     Optional<ServiceGuest> found =
-        Optional.ofNullable(guest()).map(Guests::resolve).flatMap(ServiceGuest::in);
+        unbuilt.or(
+            () -> Optional.ofNullable(guest()).map(Guests::resolve).flatMap(ServiceGuest::in));
     found.ifPresent(it -> ServiceGuest.requireMemory(memory));
     return found;
   }
@@ -225,7 +242,7 @@ public final class MachineOptions {
   boolean hasGuest() {
     return guest == null
         ? fileOptions.files().isStartable()
-        : Files.exists(Guests.resolve(guest()));
+        : unbuilt.isEmpty() && Files.exists(Guests.resolve(guest()));
   }
 
   private void requireUsable(GuestFiles files) {
@@ -281,6 +298,12 @@ public final class MachineOptions {
   /** This host's disk, if each replica has its own server. */
   Optional<RemoteDiskArgument> separateDisk() {
     return devices.server().filter(it -> it.mode() == RemoteDiskArgument.Mode.SEPARATE);
+  }
+
+  /** Whether the guest says in its guest.properties that it reads a kernel argument. */
+  boolean understands(String argument) {
+    return folder().files().initrd() != null
+        && GuestFolder.understood(Guests.resolve(guest())).contains(argument);
   }
 
   /** Refuses an option that a Linux guest would ignore, because it was built without it. */
@@ -346,7 +369,7 @@ public final class MachineOptions {
 
   Architecture architecture() {
     if (!hasGuest()) {
-      if (wanted != null && guest != null) {
+      if (wanted != null && guest != null && unbuilt.isEmpty()) {
         var unused =
             Guests.existing(guest, wanted); // the name of a machine would leave --arch unchecked
       }
@@ -379,9 +402,7 @@ public final class MachineOptions {
   }
 
   private boolean reportsFreeMemory() {
-    return folder().files().initrd() != null
-        && devices.hasSpareSlot()
-        && GuestFolder.understood(Guests.resolve(guest())).contains("balloon");
+    return devices.hasSpareSlot() && understands("balloon");
   }
 
   /** The files that options name; null where there is none. */

@@ -31,7 +31,7 @@ public final class OptionGroups implements IHelpSectionRenderer {
       Disks: --volume --volume-from --disk --disk-reads
       Protection: --backups --durable --keep --keep-dead --silence-limit --max-silence --digest-every \
       --full-digest-each
-      Changes to an existing machine: --new --discard-memory --discard-disk --no-durable \
+      Changes to an existing machine: --dry-run --update-order --new --discard-memory --discard-disk --no-durable \
       --change-arch
       Console, log and messages: --interactive --console --console-listen --console-device \
       --trace --verbose --json --stop-with-stdin

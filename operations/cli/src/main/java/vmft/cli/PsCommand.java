@@ -3,6 +3,7 @@ package vmft.cli;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import vmft.control.MachineReport;
+import vmft.control.ReplicaReport;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.find.FoundMachine;
@@ -72,15 +73,17 @@ final class PsCommand extends Subcommand {
         checkup.health().level().name(),
         runs ? machine.holder().host() : "",
         String.join(",", checkup.backups().keySet()),
-        runs && machine.has(Blueprint::hasServices)
-            ? services(checkup.holder().get().services())
-            : "",
+        runs && machine.has(Blueprint::hasServices) ? services(checkup.holder().get()) : "",
         runs ? machine.blueprint().map(it -> checkup.clients(it, fleet)).orElse("") : "",
         machine.blueprint().map(it -> it.architecture().toString()).orElse(""));
   }
 
   /** How many of them are well. */
-  private static String services(ServicesReport report) {
+  private static String services(ReplicaReport live) {
+    if (live.hasDeadGuest()) {
+      return "DEAD";
+    }
+    ServicesReport report = live.services();
     return report == null || report.isStale()
         ? "UNKNOWN"
         : report.services().stream().filter(it -> !it.hasProblem() && !it.isPending()).count()

@@ -57,6 +57,9 @@ record ServiceAccess(String name, String service, boolean outside, Machines mach
    * @param hasServices as far as is known without a report
    */
   private String choose(boolean hasServices, FoundMachine machine) throws InterruptedException {
+    if (machine.live().hasDeadGuest()) {
+      throw new VmftException(Failure.UNREACHABLE, name + ": " + machine.live().death().sentence());
+    }
     ServicesReport report = machine.live().services();
     long begin = System.nanoTime();
     while (System.nanoTime() - begin < patienceWith(report, hasServices).toNanos()) {

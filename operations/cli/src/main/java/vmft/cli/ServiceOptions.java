@@ -31,6 +31,7 @@ import vmft.machine.Architecture;
 import vmft.service.Application;
 import vmft.service.ArchitectureChoice;
 import vmft.service.Launch;
+import vmft.service.Lifecycle;
 import vmft.service.Mount;
 import vmft.service.Progress;
 import vmft.service.Service;
@@ -39,7 +40,9 @@ import vmft.service.compose.ComposeFile;
 import vmft.service.compose.EnvFile;
 import vmft.service.guest.BuildCache;
 import vmft.service.guest.CopiedPrograms;
+import vmft.service.guest.Draft;
 import vmft.service.guest.GuestBuilder;
+import vmft.service.guest.Recipe;
 
 /** An operator's own service: a folder with packages, a container image, or a Compose file. */
 final class ServiceOptions {
@@ -48,6 +51,10 @@ final class ServiceOptions {
    * first one.
    */
   static final String COMMAND = "What the service runs (default: the command of its image).";
+
+  /** The options that can change alone, besides --container. */
+  private static final Set<String> AMENDABLE =
+      Set.of("--env", "--env-file", "--user", "--workdir", "--refresh", "--update-order");
 
   @Option(
       names = "--package",
@@ -118,6 +125,13 @@ final class ServiceOptions {
   @Option(names = "--refresh", description = "Look for newer Debian packages, and a newer kernel.")
   private boolean refresh;
 
+  @Option(
+      names = "--update-order",
+      paramLabel = "stop-first|start-first",
+      description =
+          "With start-first, a new container starts beside the old one, and gets the new connections once it works. Both then use the volume (default stop-first).")
+  private String updateOrder;
+
   @Mixin private HealthOptions health;
 
   @Spec(Spec.Target.MIXEE)
@@ -159,6 +173,33 @@ final class ServiceOptions {
     }
   }
 
+  /** What a command does with the services, while their files are at hand. */
+  @FunctionalInterface
+  interface Use<T> {
+    T apply(GuestBuilder builder, Draft draft) throws IOException, InterruptedException;
+  }
+
+  boolean refreshes() {
+    return refresh;
+  }
+
+  /** Whether the options change a part of a service that exists, and say nothing about the rest. */
+  boolean isAmendment() {
+    List<OptionSpec> typed = spec.commandLine().getParseResult().matchedOptions();
+    List<String> own =
+        typed.stream().filter(ServiceOptions::isOne).map(OptionSpec::longestName).toList();
+    if (container != null) { // with more, it describes the whole service
+      return command().isEmpty()
+          && own.size() == 1
+          && typed.stream()
+              .noneMatch(
+                  it ->
+                      MachineOptions.isSetting(it)
+                          || it.longestName().matches("--publish|--address|--volume"));
+    }
+    return command().isEmpty() && AMENDABLE.containsAll(own);
+  }
+
   /** Returns the folder of the guest. */
   Path build(
       String name,
@@ -166,16 +207,39 @@ final class ServiceOptions {
       ArchitectureFacts.Inquiry facts,
       GuestBuilder.Defaults defaults)
       throws InterruptedException {
+    return draft(
+        name, wanted, facts, Optional.empty(), (builder, draft) -> builder.build(draft, defaults));
+  }
+
+  /**
+   * Finds the images, and uses the result.
+   *
+   * @param recipe of the running service, for an {@linkplain #isAmendment amendment}
+   */
+  <T> T draft(
+      String name,
+      Optional<Architecture> wanted,
+      ArchitectureFacts.Inquiry facts,
+      Optional<Recipe> recipe,
+      Use<T> use)
+      throws InterruptedException {
     check(name);
+    Optional<Recipe> kept = recipe.filter(it -> container == null || it.container() != null);
     Path folder = UserFolders.cache(System.getenv()).resolve("services");
     Screen progress = new Screen(spec.commandLine().getErr());
-    Application application = application(progress);
+    Application application =
+        kept.isPresent() ? amended(kept.get(), progress) : application(progress);
     ArchitectureChoice choice = choose(name, wanted, facts.ask(), application);
     try (BuildCache cache = new BuildCache(folder, progress)) {
-      Path guest =
-          new GuestBuilder(cache, progress).build(name, application, choice, defaults, refresh);
+      GuestBuilder builder = new GuestBuilder(cache, progress);
+      T result =
+          use.apply(
+              builder,
+              kept.isPresent() && container == null && !refresh
+                  ? builder.draftLike(kept.get(), name, application, choice.processor())
+                  : builder.draft(name, application, choice, refresh, kept));
       progress.finish();
-      return guest;
+      return result;
     } catch (IOException e) {
       throw new VmftException(
           Failure.FAILED,
@@ -239,6 +303,43 @@ final class ServiceOptions {
     return services(progress).withSysctls(settings);
   }
 
+  private Application amended(Recipe recipe, Progress progress) {
+    Application before = recipe.application();
+    Service old = before.service(Application.ONLY);
+    return Application.of(
+            container == null
+                ? old.source()
+                : new Service.Container(container, Path.of(""), "--container"),
+            launch(old.launch(), progress),
+            old.mounts(),
+            old.lifecycle().health(),
+            updateOrder == null ? old.lifecycle().startsFirst() : startsFirst())
+        .withSysctls(before.sysctls());
+  }
+
+  private boolean startsFirst() {
+    return updateOrder != null && checked("--update-order", updateOrder, Lifecycle::isStartFirst);
+  }
+
+  /** Applies the options to what a service has so far. */
+  private Launch launch(Launch old, Progress progress) {
+    Map<String, String> environment = new TreeMap<>(old.environment());
+    environment.putAll(environment(progress));
+    return new Launch(
+        Optional.empty(),
+        old.command(),
+        environment,
+        Optional.ofNullable(user)
+            .map(it -> checked("--user", it, Launch::requireUser))
+            .or(old::user),
+        Optional.ofNullable(workdir)
+            .map(it -> checked("--workdir", it, Mount::requirePath))
+            .or(old::folder),
+        Optional.empty(),
+        old.init(),
+        false);
+  }
+
   private Application services(Progress progress) {
     if (!files.isEmpty()) {
       for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
@@ -270,7 +371,7 @@ final class ServiceOptions {
     if (container == null && packages.isEmpty() && copies.isEmpty()) {
       refuse(
           Program.named(
-              "a service needs --package, --copy, --container or --file. To change one, repeat all its options; to run a command in one: ./vmft exec"));
+              "a service needs --package, --copy, --container or --file. To change one, repeat all its options; --env alone changes a single service that runs; to run a command in one: ./vmft exec"));
     }
     if (container == null && command().isEmpty()) {
       refuse(
@@ -280,9 +381,9 @@ final class ServiceOptions {
         new Launch(
             Optional.empty(),
             Optional.of(command()).filter(it -> !it.isEmpty()),
-            environment(progress),
-            Optional.ofNullable(user).map(it -> checked("--user", it, Launch::requireUser)),
-            Optional.ofNullable(workdir).map(it -> checked("--workdir", it, Mount::requirePath)),
+            Map.of(),
+            Optional.empty(),
+            Optional.empty(),
             Optional.empty(),
             container == null,
             false);
@@ -290,9 +391,10 @@ final class ServiceOptions {
         container == null
             ? new Service.Packages(packages)
             : new Service.Container(container, Path.of(""), "--container"),
-        launch,
+        launch(launch, progress),
         mounts(),
-        health.check(container != null));
+        health.check(container != null),
+        startsFirst());
   }
 
   private Map<String, String> environment(Progress progress) {
@@ -391,7 +493,7 @@ final class ServiceOptions {
         note(
             String.format(
                 Locale.ROOT,
-                "The guest is built after %.1f s.",
+                "The files are ready after %.1f s.",
                 (System.nanoTime() - began) / 1e9));
       }
     }
@@ -404,7 +506,7 @@ final class ServiceOptions {
     @Override
     public void packed(long done, long total) {
       if (bar == null) {
-        note("Packing the files of the guest");
+        note("Packing the files of the services");
         bar = DiskProgress.on(out);
       }
       if (done < total) {

@@ -229,7 +229,14 @@ final class StatusCommand extends Subcommand {
       checkup.promise().ifPresent(it -> println("  " + it.sentence()));
     }
     checkup.machine().blueprint().ifPresent(it -> println("  architecture: " + it.architecture()));
-    Optional<String> images = checkup.machine().blueprint().flatMap(it -> it.get(Setting.SERVICES));
+    Optional<String> images =
+        checkup
+            .holder()
+            .map(ReplicaReport::services)
+            .map(ServicesReport::version)
+            .map(ServicesReport.Version::imageNames)
+            .filter(it -> !it.isEmpty())
+            .or(() -> checkup.machine().blueprint().flatMap(it -> it.get(Setting.SERVICES)));
     images.stream()
         .flatMap(it -> Stream.of(it.split(" ")))
         .forEach(

@@ -1,17 +1,22 @@
 package vmft.cli;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import picocli.CommandLine.Model.OptionSpec;
 import vmft.control.Registry;
+import vmft.control.ReplicaReport;
 import vmft.core.MachineId;
 import vmft.core.Program;
 import vmft.core.VmftException;
+import vmft.host.commands.Checkup;
+import vmft.host.commands.Outcome;
 import vmft.host.commands.ServiceOperator;
 import vmft.host.files.Blueprints;
 import vmft.local.LocalMachine;
+import vmft.mail.ServicesReport;
 import vmft.run.MachineOffer.Services;
 import vmft.service.ArchitectureChoice;
 
@@ -96,6 +101,58 @@ record UpArguments(
     return operator.up(operator.makeWayFor(order.request(), order.sources()), order.sources());
   }
 
+  private ServiceUpdate.Result buildOrUpdate(LocalMachine local) throws InterruptedException {
+    ArchitectureFacts.Inquiry facts = () -> ArchitectureFacts.of(local);
+    boolean runs;
+    try {
+      runs =
+          (service.areGiven() || upOptions.isDry())
+              && (local.hasRunningHosts() || (local.keepsHosts() && local.hasReplicas()));
+    } catch (IOException e) {
+      throw local.failure(e);
+    }
+    return runs
+        ? LocalHostsCommand.withHosts(
+            local,
+            LocalHostOptions.of(local),
+            registry -> new ServiceUpdate(this, Optional.of(registry), true).run(facts))
+        : new ServiceUpdate(this, Optional.empty(), true).run(facts);
+  }
+
+  /** Ends a command that has updated the machine of another one. */
+  int endUpdated() {
+    command.println(name() + " is updated.");
+    return ExitStatus.OK.code();
+  }
+
+  /**
+   * Returns one line, when the machine is protected and its services have started.
+   *
+   * @param isReplaced whether it has booted with other services
+   */
+  String awaitEnd(
+      Registry registry, ServiceUpdate.Result update, boolean isReplaced, Consumer<String> progress)
+      throws IOException, InterruptedException {
+    if (update == ServiceUpdate.Result.UPDATED) {
+      return new Outcome(registry, name(), progress).protection();
+    }
+    String protection = UpCommand.awaitProtection(registry, name(), isReplaced, progress);
+    if (update == ServiceUpdate.Result.BUILT && machine.services().isPresent()) {
+      // A saved machine continues with its memory, whatever the command says.
+      Checkup.of(registry, registry.read(name()), name())
+          .holder()
+          .map(ReplicaReport::services)
+          .map(ServicesReport::version)
+          .filter(it -> it.number() > 0)
+          .ifPresent(
+              it ->
+                  progress.accept(
+                      "WARNING: %s keeps the services of its update %d. To replace them, repeat this command with all their options"
+                          .formatted(name(), it.number())));
+    }
+    return protection;
+  }
+
   /** Whether hosts honour an option, so that it needs no replica in this process. */
   private static boolean isForHosts(OptionSpec option) {
     return MachineOptions.isSetting(option)
@@ -112,8 +169,20 @@ record UpArguments(
    */
   int onThisComputer(boolean anotherOne, Optional<Path> logs) throws InterruptedException {
     checkForThisComputer();
-    service.buildFor(machine, () -> ArchitectureFacts.of(LocalMachine.named(name())));
+    if (service.areGiven()) {
+      service.check(machine.guest());
+    }
     LocalMachine local = LocalMachine.named(name());
+    ServiceUpdate.Result update = buildOrUpdate(local);
+    if (update == ServiceUpdate.Result.SHOWN) {
+      return ExitStatus.OK.code();
+    } else if (update == ServiceUpdate.Result.UPDATED
+        && local
+            .owner()
+            .filter(it -> it.kind() == LocalMachine.Owner.Kind.FOREGROUND)
+            .isPresent()) {
+      return endUpdated();
+    }
     if (!machine.hasGuest() && !local.keepsHosts() && local.owner().isEmpty()) {
       if (local.exists()) {
         throw VmftException.badInput(
@@ -127,7 +196,7 @@ record UpArguments(
     if (network.hasNetwork()) { // other machines may be in that network
       machine.useMac(Blueprints.macOf(MachineId.create(local.name())));
     }
-    LocalUp start = new LocalUp(this, logs);
+    LocalUp start = new LocalUp(this, logs, update);
     boolean keepsNothing = machine.services().isEmpty() && !upOptions.keepsData();
     return anotherOne && keepsNothing && !upOptions.detaches() && !command.isGiven("--name")
         ? start.runAnother(local.name())

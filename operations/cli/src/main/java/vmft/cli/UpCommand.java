@@ -16,6 +16,7 @@ import vmft.host.commands.AddressCheck;
 import vmft.host.commands.Outcome;
 import vmft.host.commands.ServiceOperator;
 import vmft.host.files.Blueprints;
+import vmft.host.files.MachineFolder;
 import vmft.host.loops.Poll;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
@@ -63,15 +64,27 @@ final class UpCommand extends Subcommand {
       return up.onThisComputer(false, Optional.empty());
     }
     up.checkForList();
-    service.buildFor(
-        own.machine(),
-        () -> ArchitectureFacts.of(ListedHosts.with(own.machine().tls(), this::read), up.name()));
-    own.watchStdin();
     return ListedHosts.with(own.machine().tls(), registry -> start(registry, up));
   }
 
   private int start(Registry registry, UpArguments up) throws IOException, InterruptedException {
+    if (service.areGiven()) {
+      service.check(own.machine().guest());
+    }
     String name = up.name();
+    ServiceUpdate.Result update =
+        new ServiceUpdate(up, Optional.of(registry), false)
+            .run(
+                () ->
+                    ArchitectureFacts.of(ListedHosts.with(own.machine().tls(), this::read), name));
+    if (update == ServiceUpdate.Result.SHOWN) {
+      return ExitStatus.OK.code();
+    } else if (update == ServiceUpdate.Result.UPDATED
+        && !upOptions.detaches()
+        && MachineFolder.of(registry.hosts(), name).isLocked()) {
+      return up.endUpdated(); // this host has a replica already
+    }
+    own.watchStdin();
     own.machine().useMac(Blueprints.macOf(registry.hosts().machine(name)));
     if (own.machine()
         .services()
@@ -100,7 +113,7 @@ final class UpCommand extends Subcommand {
           protocol.settings(),
           new Agent.Assignment(name, true, order.sources().ownDisk(), up.network()));
     }
-    out().println(awaitProtection(registry, name, isUpdate, this::tell));
+    out().println(up.awaitEnd(registry, update, isUpdate, this::tell));
     return ExitStatus.OK.code();
   }
 

@@ -158,6 +158,12 @@ final class UpOptions {
               + " older copy, or from a new disk if there is none or this host is named.")
   private List<String> discardedDisks = List.of();
 
+  @Option(
+      names = "--dry-run",
+      description =
+          "Only say which services would get new containers, or that the machine would boot.")
+  private boolean isDry;
+
   /** The default for a guest with services, in the place of its own. */
   private Optional<VolumeSetting> leftVolume = Optional.empty();
 
@@ -187,6 +193,15 @@ final class UpOptions {
 
   boolean detaches() {
     return detach;
+  }
+
+  boolean isDry() {
+    return isDry;
+  }
+
+  /** Whether the options give up something, which only a boot does. */
+  boolean discards() {
+    return discardsMemory || !discardedDisks.isEmpty() || content != null || changesArchitecture;
   }
 
   /** Whether the options give the machine anything that outlives its replicas. */
@@ -319,6 +334,10 @@ final class UpOptions {
     if (settings.containsKey(Setting.LAN)) {
       settings.computeIfPresent(
           Setting.APPEND, (key, typed) -> SearchDomains.add(typed, HostNetwork.searchDomains()));
+    }
+    if (machine.understands("base") && !isGiven.test(Setting.APPEND.option())) {
+      // If this guest boots, it ignores the updates on the volume, even those of an equal guest.
+      settings.merge(Setting.APPEND, " vmft.base=" + MachineFolder.newId(), String::concat);
     }
     String names = files.withDisk(null).map(Path::toAbsolutePath).text();
     Blueprint guest =

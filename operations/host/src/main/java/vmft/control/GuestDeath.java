@@ -14,6 +14,7 @@ import java.util.Objects;
  * @param lastLines of its console
  * @param number of this death since the machine was started, from 1
  * @param isDead whether it has not been reset yet
+ * @param isKept whether it stays dead until an operator acts
  * @param sequel what happens next, or has happened, as in "It has booted again"
  */
 public record GuestDeath(
@@ -22,6 +23,7 @@ public record GuestDeath(
     List<String> lastLines,
     long number,
     boolean isDead,
+    boolean isKept,
     String sequel) {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss");
@@ -39,7 +41,7 @@ public record GuestDeath(
   }
 
   public GuestDeath revived() {
-    return new GuestDeath(atMicros, cause, lastLines, number, false, "It has booted again");
+    return new GuestDeath(atMicros, cause, lastLines, number, false, false, "It has booted again");
   }
 
   /** The local time, as {@code replay --at} takes it. */

@@ -83,6 +83,10 @@ public record ReplicaReport(
         consoleRun);
   }
 
+  public boolean keepsDeadGuest() {
+    return death != null && death.isKept();
+  }
+
   public boolean hasDeadGuest() {
     return death != null && death.isDead();
   }

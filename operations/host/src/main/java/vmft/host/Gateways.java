@@ -61,7 +61,15 @@ final class Gateways implements AutoCloseable {
   void publish(Fleet fleet) {
     Map<String, List<Publication>> wanted = fleet.published();
     for (String machine : List.copyOf(open.keySet())) {
-      if (!open.get(machine).ports.equals(wanted.get(machine))) {
+      Open gateway = open.get(machine);
+      List<Publication> ports = wanted.get(machine);
+      if (gateway.ports.equals(ports)) {
+        continue;
+      }
+      if (ports != null && fleet.machine(machine).hasReplica()) { // an update of its services
+        gateway.uplink.publish(ports);
+        open.put(machine, new Open(ports, gateway.server, gateway.uplink));
+      } else {
         close(machine);
       }
     }

@@ -350,7 +350,8 @@ public final class EmbeddedHosts implements AutoCloseable {
   }
 
   private synchronized boolean stopLaunchingIfIdle(MachineRecord record) throws IOException {
-    boolean wanted = !record.isOff() && record.isWanted(Wanted.RUNNING);
+    boolean boots = !record.isOff() || record.state() == MachineState.REPLACING;
+    boolean wanted = boots && record.isWanted(Wanted.RUNNING);
     if ((wanted && admitted > 0) || hasReplicas()) {
       return false;
     }

@@ -2,6 +2,7 @@ package vmft.mail;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,10 +11,13 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import vmft.core.Daemon;
 import vmft.core.VmftException;
 
 /**
@@ -23,6 +27,14 @@ import vmft.core.VmftException;
 public final class GuestCommand {
   /** Bounds a request, and so the length of a command line. */
   public static final int MAX_DATA_BYTES = 16 << 10;
+
+  /** Bounds a write that a {@link Mailbox} cuts into requests. In Base64, it fits a question. */
+  public static final int MAX_WRITE_BYTES = 44 * MAX_DATA_BYTES;
+
+  /** After a failure, writes stay small for this many bytes: a replica of 1.2 takes no others. */
+  private static final long CAUTIOUS_BYTES = 4 << 20;
+
+  private static final int MAX_ERROR_BYTES = 1 << 16;
 
   /** Longer than any takeover. */
   private static final Duration PATIENCE = Duration.ofSeconds(45);
@@ -44,6 +56,14 @@ public final class GuestCommand {
   private final long id = ThreadLocalRandom.current().nextLong() | 1;
   private long written;
 
+  /** The largest write that route and guest take. */
+  private int window = MAX_DATA_BYTES;
+
+  /** The size of the next write. It shrinks while the command reads slowly. */
+  private int portion = MAX_DATA_BYTES;
+
+  private long cautiousUntil;
+
   /** The way to the {@link Mailbox} of a machine's live replica. */
   @FunctionalInterface
   public interface Route {
@@ -52,6 +72,11 @@ public final class GuestCommand {
      * @throws VmftException if no later one can succeed
      */
     byte[] exchange(byte[] request) throws IOException;
+
+    /** See {@link #MAX_WRITE_BYTES}. */
+    default boolean takesLargeWrites() {
+      return false;
+    }
   }
 
   /** The size of a command's terminal. */
@@ -72,7 +97,10 @@ public final class GuestCommand {
   public static GuestCommand start(Route route, Window terminal, List<String> words)
       throws IOException, InterruptedException {
     GuestCommand command = new GuestCommand(route);
-    var unused = command.ask(command.starting(terminal, words));
+    ByteBuffer window = command.ask(command.starting(terminal, words)).data;
+    if (route.takesLargeWrites() && window.remaining() == Integer.BYTES) {
+      command.window = Math.max(MAX_DATA_BYTES, Math.min(MAX_WRITE_BYTES, window.getInt()));
+    }
     return command;
   }
 
@@ -96,7 +124,7 @@ public final class GuestCommand {
     GuestCommand command = start(route, Window.NONE, words);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {
-      var unused = command.readInto(limited(out), OutputStream.nullOutputStream());
+      var unused = command.readInto(limited(out, MAX_DATA_BYTES), OutputStream.nullOutputStream());
     } finally {
       command.close();
     }
@@ -104,11 +132,11 @@ public final class GuestCommand {
   }
 
   /** A guest could send output without end. */
-  private static OutputStream limited(ByteArrayOutputStream out) {
+  static OutputStream limited(ByteArrayOutputStream out, int bytes) {
     return new OutputStream() {
       @Override
       public void write(int value) throws IOException {
-        if (out.size() == MAX_DATA_BYTES) {
+        if (out.size() == bytes) {
           throw new IOException("its guest has sent too long an answer");
         }
         out.write(value);
@@ -133,7 +161,7 @@ public final class GuestCommand {
 
   /** Passes on everything, and then the end of the input. */
   public void writeFrom(InputStream input) throws IOException, InterruptedException {
-    byte[] chunk = new byte[MAX_DATA_BYTES];
+    byte[] chunk = new byte[window];
     for (int length = input.read(chunk); length >= 0; length = input.read(chunk)) {
       write(chunk, 0, length);
     }
@@ -141,7 +169,7 @@ public final class GuestCommand {
   }
 
   /** The command's input, which ends when this is closed. Each write is a request. */
-  public OutputStream input() {
+  private OutputStream input() {
     return new OutputStream() {
       @Override
       public void write(int value) throws IOException {
@@ -173,16 +201,121 @@ public final class GuestCommand {
     long start = written;
     while (written < start + length) {
       int from = offset + (int) (written - start);
-      int count = Math.min(MAX_DATA_BYTES, offset + length - from);
-      long accepted =
-          ask(request(WRITE, written, Arrays.copyOfRange(bytes, from, from + count))).offset;
-      if (accepted < written || accepted > written + count) {
+      int count =
+          Math.min(written < cautiousUntil ? MAX_DATA_BYTES : portion, offset + length - from);
+      byte[] request = request(WRITE, written, Arrays.copyOfRange(bytes, from, from + count));
+      long accepted;
+      try {
+        accepted =
+            (count > MAX_DATA_BYTES ? answerOf(route.exchange(request)) : ask(request)).offset;
+      } catch (IOException e) {
+        if (count <= MAX_DATA_BYTES) {
+          throw e;
+        }
+        cautiousUntil = written + CAUTIOUS_BYTES;
+        continue;
+      }
+      if (accepted < written || accepted > start + length) { // a failed write may have arrived
         throw new IOException("its guest has lost count of the input");
       }
+      portion =
+          accepted < written + count
+              ? Math.max(MAX_DATA_BYTES, portion / 4)
+              : Math.min(window, 2 * portion);
       if (accepted == written) { // the command does not read
         TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
       }
       written = accepted;
+    }
+  }
+
+  /** Cuts a large write into requests that a guest takes. Any other request stays whole. */
+  static List<byte[]> split(byte[] request) {
+    if (request.length <= HEADER_BYTES + MAX_DATA_BYTES || request[0] != WRITE) {
+      return List.of(request);
+    }
+    long offset = ByteBuffer.wrap(request).order(ByteOrder.LITTLE_ENDIAN).getLong(1 + Long.BYTES);
+    List<byte[]> requests = new ArrayList<>();
+    for (int at = HEADER_BYTES; at < request.length; at += MAX_DATA_BYTES) {
+      int length = Math.min(MAX_DATA_BYTES, request.length - at);
+      ByteBuffer part = ByteBuffer.allocate(HEADER_BYTES + length).order(ByteOrder.LITTLE_ENDIAN);
+      part.put(request, 0, 1 + Long.BYTES).putLong(offset + at - HEADER_BYTES);
+      requests.add(part.put(request, at, length).array());
+    }
+    return requests;
+  }
+
+  /** What writes a command's input. */
+  @FunctionalInterface
+  public interface Input {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  /** A command has failed. The message is the last line of its stderr. */
+  public static final class Refused extends IOException {
+    private final int status;
+
+    private Refused(int status, String why) {
+      super(why);
+      this.status = status;
+    }
+
+    public int status() {
+      return status;
+    }
+  }
+
+  /**
+   * Runs a command to its end.
+   *
+   * @param words as in {@link #start}
+   * @throws Refused unless it exits with 0
+   */
+  public static void run(Route route, List<String> words, Input input, OutputStream out)
+      throws IOException, InterruptedException {
+    GuestCommand running = start(route, Window.NONE, words);
+    AtomicReference<IOException> failure = new AtomicReference<>();
+    Daemon.start(
+        "guest-input",
+        () -> {
+          try {
+            OutputStream buffered = new BufferedOutputStream(running.input(), running.window);
+            input.writeTo(buffered);
+            buffered.close(); // not after a failure: the guest must not take a part for the whole
+          } catch (IOException | VmftException e) {
+            failure.set(
+                e instanceof IOException known ? known : new IOException(e.getMessage(), e));
+            running.close();
+          }
+        });
+    LastLine errors = new LastLine();
+    int status;
+    try {
+      status = running.readInto(out, errors);
+    } catch (IOException e) {
+      throw failure.get() == null ? e : failure.get();
+    } finally {
+      running.close();
+    }
+    if (status != 0) {
+      throw new Refused(status, errors.text());
+    }
+  }
+
+  private static final class LastLine extends ByteArrayOutputStream {
+    @Override
+    public synchronized void write(byte[] bytes, int offset, int length) {
+      if (size() > MAX_ERROR_BYTES) {
+        reset();
+      }
+      super.write(bytes, offset, length);
+    }
+
+    String text() {
+      return toString(UTF_8)
+          .lines()
+          .reduce((earlier, later) -> later)
+          .orElse("its guest has ended the command");
     }
   }
 

@@ -15,6 +15,9 @@ import vmft.packet.EthernetFrame;
 record MailFrame(long id, boolean more, ByteBuffer part) {
   static final long REPORT = 0;
 
+  /** The id of each part of a large write, except the last one. */
+  static final long UNANSWERED = 2;
+
   private static final byte[] ADDRESS = {0x02, 'v', 'm', 'f', 't', 0};
   private static final short ETHER_TYPE = (short) 0x88b5;
   private static final int HEADER_BYTES = EthernetFrame.HEADER_BYTES + Long.BYTES + Short.BYTES + 1;

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -157,9 +158,10 @@ public final class Mailbox {
    */
   public byte[] exchange(byte[] request) throws IOException {
     long id = ThreadLocalRandom.current().nextLong() | 1;
+    List<byte[]> parts = GuestCommand.split(request);
     Arrival arrival = new Arrival(new ByteArrayOutputStream(), new CompletableFuture<>());
     synchronized (this) {
-      if (request.length > MAX_BYTES || waiting.size() == MAX_WAITING) {
+      if (parts.get(0).length > MAX_BYTES || waiting.size() == MAX_WAITING) {
         throw new IOException("too many commands wait for the guest");
       }
       waiting.put(id, arrival);
@@ -169,7 +171,10 @@ public final class Mailbox {
       if (watch.isPresent()) {
         return StartWatch.answer(awaitStart(watch.get()));
       }
-      guest.accept(MailFrame.toGuest(id, request));
+      for (int i = 0; i < parts.size(); i++) {
+        guest.accept(
+            MailFrame.toGuest(i == parts.size() - 1 ? id : MailFrame.UNANSWERED, parts.get(i)));
+      }
       return arrival.answer.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
       throw new IOException("its guest does not answer", e);

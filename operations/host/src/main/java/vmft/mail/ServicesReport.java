@@ -7,14 +7,17 @@ import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.core.Program;
 
@@ -23,13 +26,15 @@ import vmft.core.Program;
  *
  * @param ageMillis since the replica got it
  * @param surprises what the guest has found while it prepared the containers, one line each
+ * @param version null if the guest or its replica is of release 1.2 or earlier
  */
 public record ServicesReport(
     long ageMillis,
     long volumeBytes,
     long volumeFreeBytes,
     List<Service> services,
-    List<String> surprises) {
+    List<String> surprises,
+    Version version) {
   /** The name of the service of a folder or of a single container. */
   public static final String ONLY = "main";
 
@@ -43,6 +48,10 @@ public record ServicesReport(
 
   private static final String WARNING = "#warning ";
   private static final Pattern RESTARTS = Pattern.compile("#restarts (\\S+) (\\d{1,9})");
+  private static final Pattern IMAGE = Pattern.compile("#image ([\\w.-]{1,64}) (\\S{1,1000})");
+  private static final Pattern VERSION = Pattern.compile("#version (\\d{1,9})");
+  private static final Pattern UPDATE_RUNS = Pattern.compile("#update runs ?([\\w.-]{0,64})");
+  private static final Pattern UPDATE_FAILED = Pattern.compile("#update failed (.*)");
   private static final Pattern LINE =
       Pattern.compile("([\\w.-]{1,64}) ([a-z]{1,16})(?: (.{0,300}).*)?");
 
@@ -78,6 +87,62 @@ public record ServicesReport(
               word,
               detail.isEmpty() ? "" : (state.equals("waiting") ? " " : ": ") + detail);
     }
+  }
+
+  /**
+   * The version that the services should have.
+   *
+   * @param number 0 for the one that the guest was built with
+   * @param images of the containers that serve, by service
+   * @param updating the service that an update is busy with; empty for none in particular, and null
+   *     if no update runs
+   * @param failure of the update to this version; or null
+   */
+  public record Version(long number, Map<String, String> images, String updating, String failure) {
+    public Version {
+      images = images == null ? Map.of() : images;
+    }
+
+    private static Version parse(List<String> lines) {
+      Map<String, String> images = new LinkedHashMap<>();
+      matches(IMAGE, lines).forEach(it -> images.put(it.group(1), it.group(2)));
+      Function<Pattern, String> first =
+          it -> matches(it, lines).findFirst().map(line -> line.group(1)).orElse(null);
+      String number = first.apply(VERSION);
+      return number == null
+          ? null
+          : new Version(
+              Long.parseLong(number), images, first.apply(UPDATE_RUNS), first.apply(UPDATE_FAILED));
+    }
+
+    /** In the form of {@link vmft.host.records.Setting#SERVICES}. */
+    public String imageNames() {
+      return images.entrySet().stream().map(Object::toString).collect(Collectors.joining(" "));
+    }
+
+    /** Empty before the first update. */
+    public Optional<String> sentence() {
+      if (updating != null) {
+        return Optional.of(
+            "update %d is under way%s"
+                .formatted(
+                    number,
+                    updating.isEmpty() || updating.equals(ONLY) ? "" : ", at service " + updating));
+      }
+      return failure != null
+          ? Optional.of("update %d has FAILED: %s".formatted(number, failure))
+          : Optional.of("update %d is complete".formatted(number)).filter(it -> number > 0);
+    }
+  }
+
+  /** The report of an earlier release. */
+  public ServicesReport(
+      long ageMillis,
+      long volumeBytes,
+      long volumeFreeBytes,
+      List<Service> services,
+      List<String> surprises) {
+    this(ageMillis, volumeBytes, volumeFreeBytes, services, surprises, null);
   }
 
   /** Reports also come from other hosts. */
@@ -121,7 +186,8 @@ public record ServicesReport(
             .filter(it -> it.startsWith(WARNING))
             .map(it -> it.substring(WARNING.length()))
             .toList();
-    return Optional.of(new ServicesReport(age.toMillis(), size, free, services, surprises));
+    return Optional.of(
+        new ServicesReport(age.toMillis(), size, free, services, surprises, Version.parse(lines)));
   }
 
   private static Stream<Matcher> matches(Pattern pattern, List<String> lines) {
@@ -192,6 +258,7 @@ public record ServicesReport(
     }
     return Stream.of(
             services.stream().map(Service::sentence),
+            Optional.ofNullable(version).flatMap(Version::sentence).stream(),
             Stream.of(volumeSentence()),
             surprises.stream().map(it -> "WARNING: " + it))
         .flatMap(it -> it)

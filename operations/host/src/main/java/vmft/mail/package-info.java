@@ -17,9 +17,11 @@
  *
  * <ul>
  *   <li>1, start: rows and columns of a terminal (2 each; 0 for pipes), then the arguments of
- *       {@code guest-images/runtime/request}, each ending with 0.
+ *       {@code guest-images/runtime/request}, each ending with 0. After release 1.2, the answer has
+ *       the bytes of input that may be under way (4).
  *   <li>2, write: input from the offset on; none for its end. The answer has the offset after the
- *       accepted input.
+ *       accepted input. The replica cuts a larger write into requests; only the last one is
+ *       answered, and the others have the id 2.
  *   <li>3, read. The answer comes within a second, with records from the offset on: 1 for stdout, 2
  *       for stderr or 3 for the exit code, a length (2), and the bytes.
  *   <li>4, close.
@@ -29,6 +31,7 @@
  *
  * <p>Id 0 is the guest's report, at each change and once a second: the volume's size and free bytes
  * (8 each), then a line {@code NAME STATE [DETAIL]} for each service. Releases up to 1.2 skip its
- * further lines: {@code #restarts NAME COUNT} and {@code #warning TEXT}.
+ * further lines: {@code #restarts NAME COUNT}, {@code #image NAME IMAGE}, {@code #version N},
+ * {@code #update runs [NAME]}, {@code #update failed TEXT} and {@code #warning TEXT}.
  */
 package vmft.mail;

@@ -13,6 +13,7 @@ import vmft.replica.Watchdog;
 
 /** Tells the operator what the {@link Watchdog} finds, and keeps the last death for the reports. */
 final class Deaths implements Watchdog.Listener {
+  private final String machine;
   private final EventSink events;
 
   /** Asks the primary for its report; must not block. */
@@ -24,7 +25,8 @@ final class Deaths implements Watchdog.Listener {
   /**
    * @param events must not block
    */
-  Deaths(EventSink events) {
+  Deaths(String machine, EventSink events) {
+    this.machine = machine;
     this.events = events;
   }
 
@@ -36,7 +38,8 @@ final class Deaths implements Watchdog.Listener {
               "It boots again after %d s".formatted(TimeUnit.NANOSECONDS.toSeconds(death.pause()));
           case KEEP ->
               Program.named(
-                  "It stands still, as --keep-dead says. To boot it: ./vmft restart NAME --hard");
+                      "It stands still, as --keep-dead says. To boot it: ./vmft restart %s --hard")
+                  .formatted(machine);
           case POWER_OFF -> "The machine is switched off; --keep-dead would keep it";
         };
     long now = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
@@ -47,6 +50,7 @@ final class Deaths implements Watchdog.Listener {
             death.lastLines(),
             last == null ? 1 : last.number() + 1,
             true,
+            death.cure() == Watchdog.Cure.KEEP,
             sequel);
     events.note("The guest is dead: %s. %s.".formatted(death.cause(), sequel));
   }

@@ -1,6 +1,5 @@
 package vmft.run;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,23 +28,21 @@ public final class Orders {
   private Orders() {}
 
   /**
-   * Sends a request whose answer is short, and is not a report.
+   * Sends a request whose answer is short, and is not a report. It may arrive twice.
    *
    * @throws IOException with one line if the replica refuses or does not answer
    */
   public static byte[] send(
       HostAndPort replica, TlsSettings tls, MachineId machine, ReplicaRequest request)
       throws IOException {
-    ByteArrayOutputStream answer = new ByteArrayOutputStream();
-    Inquiry.ask(
+    return RepeatedInquiry.askBytes(
         replica,
         tls,
         request.toOrder(machine),
         SHORT_CONNECTION,
         Mailbox.PATIENCE.plus(SHORT_CONNECTION),
         MAX_ANSWER_BYTES,
-        answer);
-    return answer.toByteArray();
+        OfferedMachine.STATUS);
   }
 
   /**

@@ -105,7 +105,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     this.mail = mail;
     this.disk = prepared.disk();
     this.watch = watch;
-    this.deaths = new Deaths(watch.sink());
+    this.deaths = new Deaths(MachineId.displayName(prepared.self().machine().name()), watch.sink());
     this.machine = prepared.self();
     this.guestFiles = prepared.guestFiles();
     this.services = prepared.services();

@@ -158,7 +158,7 @@ public final class MachineHistory {
 
   private void watchGuest(String machine, long millis, BiConsumer<Kind, String> add) {
     GuestDeath death = last == null ? null : last.first().death();
-    if (death != null && death.atMicros() != toldDeathMicros) {
+    if (death != null && death.atMicros() > toldDeathMicros) {
       toldDeathMicros = death.atMicros();
       add.accept(Kind.DIED, machine + ": " + death.sentence());
     }

@@ -130,9 +130,11 @@ final class Metrics {
     Map<Labels, Double> up = new HashMap<>();
     Map<Labels, Double> restarts = new HashMap<>();
     for (MachineHistory machine : machines) {
+      boolean isSilent =
+          report(machine).isStale() || machine.last().orElseThrow().first().hasDeadGuest();
       for (ServicesReport.Service service : report(machine).services()) {
         Labels labels = Labels.of("machine", machine.name(), "service", service.name());
-        up.put(labels, service.hasProblem() || service.isPending() ? 0.0 : 1.0);
+        up.put(labels, isSilent || service.hasProblem() || service.isPending() ? 0.0 : 1.0);
         restarts.put(labels, (double) service.restarts());
       }
     }

@@ -107,7 +107,7 @@ final class ReportsFuzzTest implements FuzzTarget {
                 null,
                 null,
                 List.of("a warning"),
-                new GuestDeath(atMicros, "a cause", List.of("a line"), 1, true, "a sequel"),
+                new GuestDeath(atMicros, "a cause", List.of("a line"), 1, true, false, "a sequel"),
                 0))
         .replaceAll("\\d{16}", "1000"); // events carry the present time
   }

@@ -64,9 +64,18 @@ public record Application(
         .toList();
   }
 
-  /** One service that has the machine's address and all its ports. */
+  /** Whether the machine translates addresses, as a service with two containers needs, too. */
+  public boolean needsRoutes() {
+    return routed || services.get(0).lifecycle().startsFirst();
+  }
+
+  /** One service that has all ports of the machine. */
   public static Application of(
-      Service.Source source, Launch launch, List<Mount> mounts, HealthCheck health) {
+      Service.Source source,
+      Launch launch,
+      List<Mount> mounts,
+      HealthCheck health,
+      boolean startsFirst) {
     return new Application(
         List.of(
             new Service(
@@ -75,8 +84,8 @@ public record Application(
                 launch,
                 mounts,
                 List.of(),
-                Lifecycle.checkedBy(health),
-                Networking.OF_MACHINE,
+                Lifecycle.checkedBy(health, startsFirst),
+                startsFirst ? Networking.ALONE : Networking.OF_MACHINE,
                 Sandbox.USUAL)),
         List.of(),
         false);

@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param maxRestarts with {@link Restart#ON_FAILURE}; 0 for no limit
  * @param stopSignal empty for that of its image
  * @param stopTime after which it is killed
+ * @param startsFirst whether the container of a new version starts before the old one stops
  */
 public record Lifecycle(
     List<Dependency> dependencies,
@@ -22,7 +23,8 @@ public record Lifecycle(
     Optional<String> stopSignal,
     Duration stopTime,
     List<Hook> afterStart,
-    List<Hook> beforeStop) {
+    List<Hook> beforeStop,
+    boolean startsFirst) {
   /** Three times Docker's time to stop, because programs are slower here. */
   public static final Lifecycle USUAL =
       new Lifecycle(
@@ -34,7 +36,8 @@ public record Lifecycle(
           Optional.empty(),
           Duration.ofSeconds(30),
           List.of(),
-          List.of());
+          List.of(),
+          false);
 
   /** Linux numbers them from 1. */
   private static final List<String> SIGNALS =
@@ -72,9 +75,11 @@ public record Lifecycle(
 
   /**
    * @param required otherwise the service starts even if the other one fails
+   * @param follows whether it gets a new container with each new version of the other one
    * @param origin where the operator has written it, for messages
    */
-  public record Dependency(String service, Condition condition, boolean required, String origin) {}
+  public record Dependency(
+      String service, Condition condition, boolean required, boolean follows, String origin) {}
 
   /**
    * A command in the service's container. What is empty comes from the service.
@@ -95,7 +100,7 @@ public record Lifecycle(
   /**
    * The usual lifecycle with the check that options describe. Naming a command asks for healing.
    */
-  public static Lifecycle checkedBy(HealthCheck health) {
+  public static Lifecycle checkedBy(HealthCheck health, boolean startsFirst) {
     return new Lifecycle(
         List.of(),
         USUAL.restart,
@@ -105,7 +110,21 @@ public record Lifecycle(
         USUAL.stopSignal,
         USUAL.stopTime,
         List.of(),
-        List.of());
+        List.of(),
+        startsFirst);
+  }
+
+  /**
+   * Returns whether an order of Compose's {@code update_config} is start-first.
+   *
+   * @throws IllegalArgumentException with one line
+   */
+  public static boolean isStartFirst(String order) {
+    if (!order.matches("(start|stop)-first")) {
+      throw new IllegalArgumentException(
+          "expected start-first or stop-first, found '" + order + "'");
+    }
+    return order.equals("start-first");
   }
 
   /**

@@ -38,10 +38,21 @@ public sealed interface Mount {
    * @param written the source as messages name it
    * @param place its path below {@code files/} on the volume. It is the same on every host
    * @param overlay the name under which the fourth preview has kept the changes to it
+   * @param isSecret whether it is a secret or a config, whose new content needs a new container
    */
   record Bind(
-      String target, Path source, String written, String place, String overlay, boolean readOnly)
+      String target,
+      Path source,
+      String written,
+      String place,
+      String overlay,
+      boolean readOnly,
+      boolean isSecret)
       implements Mount {
+    public Bind asSecret() {
+      return new Bind(target, source, written, place, overlay, readOnly, true);
+    }
+
     /** Whether it is the other one, or a part of it. */
     public boolean isWithin(Bind other) {
       return (place + "/").startsWith(other.place + "/");

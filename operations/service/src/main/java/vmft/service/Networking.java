@@ -40,4 +40,17 @@ public record Networking(
           List.of(),
           List.of(),
           Optional.empty());
+
+  /** That of a machine's only service if it has an address of its own. */
+  public static final Networking ALONE =
+      new Networking(
+          Map.of("default", List.of()),
+          false,
+          Optional.empty(),
+          List.of(),
+          false,
+          Map.of(),
+          List.of(),
+          List.of(),
+          Optional.empty());
 }

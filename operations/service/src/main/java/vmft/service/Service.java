@@ -3,6 +3,7 @@ package vmft.service;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A program in a container.
@@ -34,6 +35,14 @@ public record Service(
     @Override
     public String origin() {
       return "--package";
+    }
+
+    public List<String> withTools() {
+      return Stream.concat(
+              names.stream(),
+              Stream.of(names.contains("busybox-static") ? "busybox-static" : "busybox"))
+          .distinct()
+          .toList();
     }
   }
 

@@ -48,7 +48,7 @@ class ArchitectureChoiceTest {
             Optional.empty(),
             false,
             false);
-    return Application.of(source, launch, List.of(), HealthCheck.OF_IMAGE);
+    return Application.of(source, launch, List.of(), HealthCheck.OF_IMAGE, false);
   }
 
   @Test

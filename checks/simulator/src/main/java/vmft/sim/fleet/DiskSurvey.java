@@ -27,7 +27,7 @@ record DiskSurvey(World world, Truth truth, Blueprint blueprint, Claims claims) 
     if (claims.term() == 0) {
       return Optional.of(Waiver.NEW_ARBITER);
     }
-    // The hosts undo a replacement by themselves.
+    // The hosts end a replacement by themselves.
     if (!truth.description.replacing()) {
       if (holder instanceof Holder.Off) {
         return Optional.of(Waiver.POWERED_OFF);

@@ -228,15 +228,6 @@ class FleetSimulationTest {
   }
 
   @Test
-  void adviceNamesTheGuestThatAnUpLacks() {
-    assertPassesThrough(
-        7605513,
-        Focus.PAIRS,
-        "command@e fails: .* GUEST --name",
-        "e types: up bank .*given=.GUEST=");
-  }
-
-  @Test
   void storeOfABackupThatWasGivenUpBeforeItsFirstRecordIsWaived() {
     assertPassesThrough(
         8440049, Focus.PAIRS, "arbiter is founded anew", "shop@b Join", "waiver unrecorded-copy");

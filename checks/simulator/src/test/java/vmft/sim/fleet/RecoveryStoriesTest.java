@@ -371,15 +371,31 @@ class RecoveryStoriesTest {
   }
 
   @Test
-  void hostsBootTheOldVersionOnceAndKeepItsVolume() {
+  void hostsBootTheOldVersionIfNoneHasTheNewGuest() {
     protect(SERVICES, Bugs.NONE);
     Blueprint old = truth.description.blueprint();
+    spare.guest = "g2";
+    Task update = operators.update(spare, NAME);
+    await(() -> machine().state() == MachineState.REPLACING);
+    update.kill();
+    world.nodes.stream()
+        .flatMap(it -> it.folders.values().stream())
+        .forEach(it -> it.life(old).guests.retainAll(Set.of(Folder.guestOf(old))));
+
+    awaitProtection();
+    assertThat(truth.description.blueprint()).isEqualTo(old);
+  }
+
+  @Test
+  void hostsFinishAnInterruptedUpdateOnceAndKeepItsVolume() {
+    protect(SERVICES, Bugs.NONE);
+    spare.guest = "g2";
     Task update = operators.update(spare, NAME);
     await(() -> machine().state() == MachineState.REPLACING);
     update.kill();
 
     awaitProtection();
-    assertThat(truth.description.blueprint()).isEqualTo(old);
+    assertThat(Folder.guestOf(truth.holder.blueprint)).isEqualTo("g2");
 
     truth.survivors().forEach(SimReplica::powerOff);
     world.runFor(200 * SECOND);
@@ -403,6 +419,25 @@ class RecoveryStoriesTest {
     followAdvice();
 
     assertThat(hasBooted()).isTrue();
+  }
+
+  /** After an update, the machine's name no longer means the guest that a host has built. */
+  @Test
+  void adviceNamesTheGuestThatAnUpLacks() {
+    protect(SERVICES, Bugs.NONE);
+    spare.guest = "g2";
+    Task update = operators.update(spare, NAME);
+    await(() -> !update.isAlive());
+    awaitProtection();
+    world.nodes.forEach(Node::cutPower);
+    world.nodes.forEach(new FolderFaults(world, faults)::wipe);
+    world.nodes.forEach(it -> it.guest = "g3");
+    faults.startAll();
+    world.runFor(10 * SECOND);
+
+    followAdvice();
+
+    assertThat(Folder.guestOf(truth.holder.blueprint)).isEqualTo("g3");
   }
 
   @Test

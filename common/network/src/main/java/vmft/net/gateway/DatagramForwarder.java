@@ -88,6 +88,11 @@ final class DatagramForwarder {
         });
   }
 
+  /** Forgets the clients of a port that is no longer published. */
+  void forget(NativeSocket socket) {
+    clients.values().removeIf(it -> it.socket.equals(socket));
+  }
+
   private static NativeSocket withLargeQueues(NativeSocket socket) {
     return socket.set(Option.SO_RCVBUF, QUEUE_BYTES).set(Option.SO_SNDBUF, QUEUE_BYTES);
   }

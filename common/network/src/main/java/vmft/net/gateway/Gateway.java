@@ -3,9 +3,13 @@ package vmft.net.gateway;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,6 +35,7 @@ final class Gateway implements AutoCloseable {
   private static final int FRAMES_PER_TURN = 64;
 
   private static final long WARNING_MILLIS = 60_000;
+  private static final long RETRY_MILLIS = 3_000;
 
   private final Poller poller = new Poller();
   private final Namespace namespace;
@@ -41,7 +46,12 @@ final class Gateway implements AutoCloseable {
   private final Consumer<String> notes;
   private final FrameDrops drops;
   private final GatewayUplink.Site site;
-  private final List<Publication> tcpPorts;
+
+  /** The published ports and their twins for IPv6. */
+  private final Map<Publication, NativeSocket> sockets = new HashMap<>();
+
+  private List<Publication> published;
+  private long nextChangeMillis = Long.MIN_VALUE;
   private long nextWarningMillis = Long.MIN_VALUE;
   private boolean refuses;
 
@@ -50,6 +60,7 @@ final class Gateway implements AutoCloseable {
   private final AtomicInteger queuedBytes = new AtomicInteger();
   private final AtomicBoolean mayHaveMissedFrames = new AtomicBoolean();
   private volatile boolean reachesGuest;
+  private volatile List<Publication> wanted;
 
   /**
    * @throws IOException with one line for the user
@@ -63,8 +74,8 @@ final class Gateway implements AutoCloseable {
       throws IOException {
     this.notes = notes;
     this.site = site;
-    tcpPorts =
-        publications.stream().filter(it -> it.protocol() == Publication.Protocol.TCP).toList();
+    published = publications;
+    wanted = publications;
     drops = FrameDrops.fromGuest(note -> notes.accept("The gateway has " + note.text() + "."));
     try {
       namespace = new Namespace(poller);
@@ -85,6 +96,7 @@ final class Gateway implements AutoCloseable {
     }
   }
 
+  /** Opens those that are not open yet. */
   private void publish(List<Publication> publications) throws IOException {
     for (Publication port : publications) {
       try {
@@ -112,6 +124,9 @@ final class Gateway implements AutoCloseable {
   }
 
   private void open(Publication port) throws IOException {
+    if (sockets.containsKey(port) && sockets.get(port).isOpen()) {
+      return;
+    }
     boolean isTcp = port.protocol() == Publication.Protocol.TCP;
     InetSocketAddress address =
         new InetSocketAddress(
@@ -123,10 +138,48 @@ final class Gateway implements AutoCloseable {
     if (address.getAddress() instanceof Inet6Address) {
       socket.set(NativeSocket.Option.IPV6_V6ONLY, 1);
     }
-    if (isTcp) {
-      tcp.publish(socket, address, port.guestPort());
-    } else {
-      datagrams.publish(socket, address, port.guestPort());
+    try {
+      if (isTcp) {
+        tcp.publish(socket, address, port.guestPort());
+      } else {
+        datagrams.publish(socket, address, port.guestPort());
+      }
+    } catch (IOException e) {
+      socket.close();
+      throw e;
+    }
+    sockets.put(port, socket);
+  }
+
+  /** Changes the published ports. Open connections stay. Thread-safe. */
+  void want(List<Publication> publications) {
+    wanted = publications;
+    poller.wakeUp();
+  }
+
+  /** A new port that cannot be opened must not cost the others their connections. */
+  private void followWish() {
+    List<Publication> next = wanted;
+    if (next.equals(published) || refuses || Poller.nowMillis() < nextChangeMillis) {
+      return;
+    }
+    Set<Publication> kept = new HashSet<>(next);
+    next.forEach(port -> port.ipv6Twin().ifPresent(kept::add));
+    for (Publication port : List.copyOf(sockets.keySet())) {
+      if (!kept.contains(port)) {
+        NativeSocket socket = sockets.remove(port);
+        datagrams.forget(socket);
+        socket.close();
+      }
+    }
+    try {
+      publish(next);
+      published = next;
+    } catch (IOException e) {
+      published = published.stream().filter(next::contains).toList();
+      nextChangeMillis = Poller.nowMillis() + RETRY_MILLIS;
+      poller.after(RETRY_MILLIS, () -> {});
+      warn(e);
     }
   }
 
@@ -200,6 +253,7 @@ final class Gateway implements AutoCloseable {
       throw new IOException("its child process has ended");
     }
     followGuest();
+    followWish();
   }
 
   /**
@@ -215,7 +269,7 @@ final class Gateway implements AutoCloseable {
     if (lost && !refuses) {
       tcp.unpublish();
     } else if (!lost && refuses) {
-      publish(tcpPorts);
+      publish(published);
     }
     refuses = lost;
     reachesGuest = guest.isFound() && !lost;

@@ -23,7 +23,7 @@ public final class GatewayUplink implements AutoCloseable {
     EVERY_HOST
   }
 
-  private final List<Publication> publications;
+  private volatile List<Publication> publications;
   private final Site site;
   private final NameServers nameServers;
   private final Consumer<String> notes;
@@ -120,6 +120,12 @@ public final class GatewayUplink implements AutoCloseable {
    */
   public void setMachineStopped(boolean stopped) {
     gateway.setMachineStopped(stopped);
+  }
+
+  /** Publishes other ports. Open connections stay, and a port that is taken is retried. */
+  public void publish(List<Publication> ports) {
+    publications = ports.stream().distinct().toList();
+    gateway.want(publications);
   }
 
   /** Why the gateway does not work now, in one line. */

@@ -74,6 +74,7 @@ final class TcpForwarder {
   /** Forwards the connections to an unbound socket, which this binds. */
   void publish(NativeSocket socket, InetSocketAddress address, int guestPort) throws IOException {
     Relay.prepare(socket).set(Option.SO_REUSEADDR, 1).bind(address).listen();
+    listeners.removeIf(it -> !it.isOpen());
     listeners.add(socket);
     acceptAt(socket, client -> new Incoming(client, guestPort).start());
   }

@@ -27,6 +27,11 @@ public final class ListedRoute implements GuestCommand.Route {
   }
 
   @Override
+  public boolean takesLargeWrites() {
+    return true;
+  }
+
+  @Override
   public byte[] exchange(byte[] request) throws IOException {
     HostAndPort replica = live;
     if (replica == null) {

@@ -75,7 +75,8 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
 
   /** See {@link ServiceCommand#powerOff}. */
   public boolean powerOff() throws IOException, InterruptedException {
-    return run(Operator.Sources.NONE, ServiceCommand::powerOff);
+    return !RunningServices.hasDeadGuest(registry, name)
+        && run(Operator.Sources.NONE, ServiceCommand::powerOff);
   }
 
   /** Cuts the power of a machine whose services do not end, and waits until it is off. */
@@ -250,8 +251,29 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     }
   }
 
-  /** Boots the previous version of the services, with the present volume. */
-  public void rollBack() throws IOException, InterruptedException {
+  /**
+   * Undoes the last update. If that was a boot, it boots the previous guest with the present
+   * volume.
+   *
+   * @return whether the machine boots
+   */
+  public boolean rollBack() throws IOException, InterruptedException {
+    MachineRecord before = registry.readMachine(name);
+    if (before.isOff() && before.isDetached() && before.has(Blueprint::hasServices)) {
+      // Only the guest knows its versions.
+      new Operator(registry, name, progress)
+          .change(seen -> Change.start(seen.machine(), seen.holder().isPresent()));
+      var unused = new Outcome(registry, name, progress).protection();
+    }
+    Optional<RunningServices> running = RunningServices.of(registry, name, true, progress);
+    if (running.isPresent() && running.get().rollBack()) {
+      return false;
+    }
+    bootPrevious();
+    return true;
+  }
+
+  private void bootPrevious() throws IOException, InterruptedException {
     Fleet fleet = registry.read();
     MachineRecord machine = fleet.machine(name);
     ServiceVersions versions =

@@ -133,7 +133,7 @@ public final class Advice {
               .formatted(name, hasDisk ? " --discard-disk none" : "");
       case REPLACING ->
           Program.named(
-                  "an up is replacing %s. If that was interrupted, the hosts boot the machine as it was after a minute. To do that now: ./vmft start %1$s")
+                  "an up is replacing %s. If that was interrupted, the hosts boot the machine within a minute. To boot the old version now: ./vmft start %1$s")
               .formatted(name);
       default ->
           machine.has(Blueprint::hasServices)
@@ -451,5 +451,11 @@ public final class Advice {
   public static String gap(String machine, String why) {
     return "%s will be NOT PROTECTED until it has a new backup, because %s."
         .formatted(machine, why);
+  }
+
+  static String takenPort(Fleet.Conflict taken) {
+    return Program.named(
+            "port %d belongs to %s; choose another one, or free it: ./vmft remove %2$s")
+        .formatted(taken.port(), taken.machine());
   }
 }

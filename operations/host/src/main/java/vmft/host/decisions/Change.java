@@ -71,13 +71,41 @@ public sealed interface Change {
     };
   }
 
-  /** Precedes the power-off of a replacing {@code vmft up}, so that hosts can undo it. */
-  static Change beginReplacement(MachineRecord machine) {
+  /**
+   * Lets the description follow an update of the running guest.
+   *
+   * @param next differs only in what {@linkplain Blueprint#runsLike needs no boot}
+   */
+  static Change update(Fleet fleet, MachineRecord machine, Blueprint next) {
+    Description now = machine.described().orElseThrow();
+    if (!now.blueprint().runsLike(next)) {
+      return new Refuse(
+          "another command has changed %s meanwhile; repeat this one".formatted(machine.name()));
+    }
+    // An interrupted replacement must not come back at the next power-off.
+    if (now.blueprint().equals(next) && !now.replacing()) {
+      return new None();
+    }
+    return fleet
+        .conflict(machine.name(), next)
+        .<Change>map(it -> new Refuse(Advice.takenPort(it)))
+        .orElse(
+            new Describe(now.changed(now.wanted(), now.detached(), next), Reliance.DESCRIPTION));
+  }
+
+  /** Precedes the power-off of a replacing {@code vmft up}, so that hosts can finish it. */
+  static Change beginReplacement(MachineRecord machine, Optional<Blueprint> next) {
     Description now = machine.described().orElseThrow();
     return now.detached() && now.wanted() == Wanted.RUNNING && machine.hasReplica()
         ? new Describe(
             new Description(
-                now.version() + 1, Wanted.RUNNING, true, now.blueprint(), true, now.backups()),
+                now.version() + 1,
+                Wanted.RUNNING,
+                true,
+                now.blueprint(),
+                true,
+                next,
+                now.backups()),
             Reliance.DESCRIPTION)
         : new None();
   }

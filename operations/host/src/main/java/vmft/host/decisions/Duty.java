@@ -113,7 +113,7 @@ public enum Duty {
     String life = own.blueprint().life();
     return machine
         .description()
-        .filter(it -> !it.blueprint().equals(own.blueprint()) && !isRemoved(it, life))
+        .filter(it -> !it.blueprint().runsLike(own.blueprint()) && !isRemoved(it, life))
         .filter(it -> machine.hasReplica() && machine.holder().replica().equals(replica))
         .map(
             it ->

@@ -2,6 +2,7 @@ package vmft.host.decisions;
 
 import java.util.Optional;
 import vmft.channel.HostAndPort;
+import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Inventory;
 import vmft.host.records.KeptCopy;
@@ -52,8 +53,12 @@ public sealed interface NextStep {
    */
   record Fetch(String host, HostAndPort at, KeptCopy files) implements NextStep {}
 
-  /** A replacing command has powered the machine off, and has ended: ask for a boot as it was. */
-  record UndoReplacement() implements NextStep {}
+  /**
+   * A replacing command has powered the machine off, and has ended: ask for the boot.
+   *
+   * @param blueprint the one that the command wanted, or else the old one
+   */
+  record EndReplacement(Blueprint blueprint) implements NextStep {}
 
   /** The machine has been removed: delete its files. */
   record CleanUp() implements NextStep {}

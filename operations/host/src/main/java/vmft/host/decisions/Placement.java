@@ -10,6 +10,7 @@ import vmft.host.decisions.NextStep.Wait;
 import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Copies;
 import vmft.host.records.Copy;
+import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Fitness;
 import vmft.host.records.Fleet;
@@ -62,6 +63,9 @@ public record Placement(
   public static final Duration RECOVERY = Duration.ofSeconds(20);
 
   /** The same for a replacing command, between the power-off and its boot. */
+  private static final Duration COMMAND = Duration.ofSeconds(15);
+
+  /** The same for a host that could boot the command's guest. Then the old one boots. */
   public static final Duration REPLACEMENT = Duration.ofMinutes(1);
 
   /** The longest wait for a host with a recent copy of the volume. */
@@ -79,7 +83,8 @@ public record Placement(
       case REMOVED -> new NextStep.CleanUp();
       case UNCLAIMED -> new Wait(Reason.OFF);
       case OFF -> report().or(this::fetch).orElse(new Wait(Reason.OFF));
-      case REPLACING -> report().or(this::undo).or(this::fetch).orElse(new Wait(Reason.OFF));
+      case REPLACING ->
+          report().or(this::endReplacement).or(this::fetch).orElse(new Wait(Reason.OFF));
       case BOOTING -> report().or(this::stayOut).orElseGet(this::boot);
       case SAVED -> report().or(this::fetch).or(this::stayOut).orElseGet(this::resume);
       case RUNNING, LOST ->
@@ -103,10 +108,20 @@ public record Placement(
     return leaving ? Optional.empty() : new Keepers(fleet, machine).stepOf(here);
   }
 
-  private Optional<NextStep> undo() {
-    return machine.isSilentFor(REPLACEMENT)
-        ? Optional.of(new NextStep.UndoReplacement())
-        : Optional.empty();
+  private Optional<NextStep> endReplacement() {
+    boolean hasNewestCopy =
+        volume().isPresent()
+            && machine.copies().rankedOn(here.host()).flatMap(this::waitForNewerCopy).isEmpty();
+    boolean couldBootNext =
+        here.hasNextGuest()
+            && stayOut().isEmpty()
+            && (storage() != Storage.COPIES || hasNewestCopy);
+    return machine
+        .description()
+        .flatMap(Description::next)
+        .filter(it -> couldBootNext && machine.isSilentFor(COMMAND))
+        .or(() -> machine.blueprint().filter(it -> machine.isSilentFor(REPLACEMENT)))
+        .map(NextStep.EndReplacement::new);
   }
 
   /** Empty if the machine should run, and this host may have a replica of it. */

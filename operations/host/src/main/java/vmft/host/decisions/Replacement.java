@@ -67,11 +67,11 @@ public record Replacement(Fleet fleet, MachineRecord machine, UpRequest request)
   }
 
   /**
-   * What would boot after the power-off.
+   * The boot that would follow the power-off.
    *
    * @throws VmftException if that boot would be refused, so that the machine has to run on
    */
-  public Blueprint next(Inventory here) {
+  public Change.Boot next(Inventory here) {
     String live = machine.holder().host();
     if (!request.detach() && !machine.isDetached() && !live.equals(here.host())) {
       throw VmftException.badInput(
@@ -84,7 +84,7 @@ public record Replacement(Fleet fleet, MachineRecord machine, UpRequest request)
     Change change =
         new Up(fleet, off, Duration.ZERO, false, Optional.empty(), here, false, booting).change();
     if (change instanceof Change.Boot boot) {
-      return boot.next().blueprint();
+      return boot;
     }
     throw VmftException.badInput(
         change instanceof Change.Refuse refusal

@@ -24,7 +24,7 @@ public enum Transition {
   /** {@code up} or {@code start} asks for a boot, or {@code recover} names the files to use. */
   COMMAND(EnumSet.complementOf(EnumSet.of(RUNNING))),
   /** A host asks for the boot that a replacing {@code up} has not asked for. */
-  UNDO_REPLACEMENT(EnumSet.of(REPLACING)),
+  END_REPLACEMENT(EnumSet.of(REPLACING)),
   /** A replica boots the guest. */
   BOOT(EnumSet.of(BOOTING, LOST)),
   /** A replica continues from saved memory. */

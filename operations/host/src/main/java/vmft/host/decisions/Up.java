@@ -436,12 +436,7 @@ public record Up(
     }
     return fleet
         .conflict(name(), next.blueprint())
-        .<Change>map(
-            taken ->
-                new Refuse(
-                    Program.named(
-                            "port %d belongs to %s; choose another one, or free it: ./vmft remove %2$s")
-                        .formatted(taken.port(), taken.machine())))
+        .<Change>map(it -> new Refuse(Advice.takenPort(it)))
         .orElse(change);
   }
 }

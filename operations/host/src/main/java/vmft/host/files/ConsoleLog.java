@@ -92,7 +92,7 @@ public record ConsoleLog(Path file) {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     for (Path each : List.of(file, older())) {
       ByteBuffer intact = intactPart(each);
-      all.write(intact.array(), 0, intact.limit());
+      all.write(intact.array(), intact.arrayOffset(), intact.limit());
     }
     return all.toByteArray();
   }

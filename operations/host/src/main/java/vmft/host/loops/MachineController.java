@@ -285,8 +285,8 @@ public final class MachineController {
     if (step instanceof NextStep.Fetch fetch) {
       return tidy.then(done -> new SecondCopy(context, files, seen, fetch).fetch());
     }
-    if (step instanceof NextStep.UndoReplacement) {
-      return tidy.then(done -> undoReplacement(context, machine));
+    if (step instanceof NextStep.EndReplacement end) {
+      return tidy.then(done -> endReplacement(context, machine, end.blueprint()));
     }
     if (step instanceof NextStep.RecordSaved && machine.holder() instanceof Holder.Running last) {
       Write saved = context.claim(Transition.END, machine, last.saved(), Reliance.NOTHING);
@@ -296,22 +296,28 @@ public final class MachineController {
   }
 
   /** The same two claims as those of {@code vmft start}. */
-  private static Promise<Void> undoReplacement(Context context, MachineRecord machine) {
+  private static Promise<Void> endReplacement(
+      Context context, MachineRecord machine, Blueprint blueprint) {
     ClusterClient cluster = context.cluster();
-    Description next = machine.description().orElseThrow().changed(Description.Wanted.RUNNING);
+    Description now = machine.description().orElseThrow();
+    Description next = now.changed(Description.Wanted.RUNNING, now.detached(), blueprint);
     Holder boot = new Holder.Boot(cluster.newId(), next.version(), machine.currentCopies());
+    Write claim = context.claim(Transition.END_REPLACEMENT, machine, boot, Reliance.DESCRIPTION);
     Write describe =
         cluster
             .records()
             .describe(machine.claimed(machine.term() + 1, boot), next, Reliance.DESCRIPTION);
     return cluster
-        .write(context.claim(Transition.UNDO_REPLACEMENT, machine, boot, Reliance.DESCRIPTION))
+        .store(blueprint)
+        .then(done -> cluster.write(claim))
         .then(won -> won ? cluster.write(describe) : Promise.of(false))
         .map(
             won -> {
               if (won) {
                 context.note(
-                    "An up has not finished replacing %s, so it boots as it was.", machine.name());
+                    "An up has not finished replacing %s, so it boots %s.",
+                    machine.name(),
+                    blueprint.equals(now.blueprint()) ? "as it was" : "as that up wanted");
               }
               return null;
             });

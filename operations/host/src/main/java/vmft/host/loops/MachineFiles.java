@@ -137,6 +137,10 @@ public interface MachineFiles {
     if (torn) {
       local = new Inventory(host(), Set.of(), local.savedBy(), local.hasGuest());
     }
+    Optional<Blueprint> next = seen.description().next();
+    if (next.isPresent() && inventory(next.get(), ownDisk).hasGuest()) {
+      local = local.withNextGuest();
+    }
     boolean rests =
         seen.description().wanted() != Description.Wanted.RUNNING || seen.machine().isOff();
     if (own.isEmpty() || seen.holder().isPresent()) {

@@ -301,7 +301,7 @@ final class ReplicaRecords {
   private Promise<Void> keepDescription() {
     MachineRecord machine = fleet.machine(name);
     description =
-        machine.description().filter(it -> it.blueprint().equals(blueprint)).orElse(description);
+        machine.description().filter(it -> it.blueprint().runsLike(blueprint)).orElse(description);
     Optional<Description> next =
         Duty.descriptionToRestore(machine, description, self.replica())
             .filter(it -> replica.status().state().isLive());

@@ -22,7 +22,7 @@ import vmft.mail.ServicesReport;
 /**
  * What {@code up}, {@code start} and {@code stop} do in addition for a machine with services. To
  * the hosts, each step is a guest that powers off, or an {@code up --new}. So a command that is
- * killed can be repeated. Otherwise the hosts undo it.
+ * killed can be repeated. Otherwise the hosts finish it.
  */
 public final class ServiceCommand {
   /** A guest that boots on a busy host reports its services within this time. */
@@ -74,7 +74,7 @@ public final class ServiceCommand {
    * Powers the machine off if a request is a {@link Replacement}. Fails if the boot would be
    * refused; the machine then runs on.
    *
-   * @param hostsStay whether the hosts outlive the machine, so that they can undo the power-off
+   * @param hostsStay whether the hosts outlive a machine that is off
    * @return the request that boots the machine; without a replacement, the same one
    */
   public Promise<UpRequest> makeWayFor(UpRequest request, boolean hostsStay) {
@@ -92,7 +92,7 @@ public final class ServiceCommand {
                               : Promise.<Optional<Observation>>failed(e);
                         }))
         .handle(
-            seen -> decide(seen, request, hostsStay),
+            seen -> decide(seen, request),
             // Hosts that end with their machine may be gone, and then nothing is in the way.
             e -> e instanceof IOException && !hostsStay ? Promise.of(request) : Promise.failed(e));
   }
@@ -105,9 +105,9 @@ public final class ServiceCommand {
         : Poll.done(seen);
   }
 
-  private Promise<UpRequest> decide(Observation seen, UpRequest request, boolean hostsStay) {
+  private Promise<UpRequest> decide(Observation seen, UpRequest request) {
     Replacement plan = new Replacement(seen.fleet(), seen.machine(), request);
-    boolean hostsUndo = hostsStay && seen.machine().isDetached();
+    boolean hostsFinish = seen.machine().isDetached();
     return switch (plan.step(seen.holder().isPresent())) {
       case NONE -> Promise.of(request);
       case BOOT -> Promise.of(request.booting(Set.of()));
@@ -115,7 +115,10 @@ public final class ServiceCommand {
           context
               .loop()
               .call(() -> prepare(plan, seen.blueprint()))
-              .then(hosts -> endRun(hostsUndo).map(off -> stillStocked(hosts, seen, hostsUndo)))
+              .then(
+                  it ->
+                      endRun(it.boot, hostsFinish)
+                          .map(off -> stillStocked(it.hosts, seen, hostsFinish)))
               .map(request::booting);
     };
   }
@@ -125,15 +128,19 @@ public final class ServiceCommand {
     return lastVersion <= before.machine().version() + (announced ? 1 : 0) ? hosts : Set.of();
   }
 
-  /** Returns the other hosts that have got the next guest. */
-  private Set<String> prepare(Replacement plan, Blueprint old)
+  /** A boot, and the other hosts that have got its guest. */
+  private record Prepared(Change.Boot boot, Set<String> hosts) {}
+
+  private Prepared prepare(Replacement plan, Blueprint old)
       throws IOException, InterruptedException {
-    Blueprint next = plan.next(command.files.inventory(old, Optional.empty()));
+    Change.Boot boot = plan.next(command.files.inventory(old, Optional.empty()));
+    Blueprint next = boot.next().blueprint();
     guests.install(next);
     context.note(
         "%s boots again to change %s. Its connections will close; its volume stays.",
         name, plan.changes());
-    return plan.request().hasOtherGuestThan(old) ? deliver(plan.machine(), next) : Set.of();
+    return new Prepared(
+        boot, plan.request().hasOtherGuestThan(old) ? deliver(plan.machine(), next) : Set.of());
   }
 
   /** The backup gets the guest too, because it may take over before the machine is off. */
@@ -159,9 +166,17 @@ public final class ServiceCommand {
     return delivered;
   }
 
-  private Promise<Void> endRun(boolean hostsUndo) {
+  private Promise<Void> endRun(Change.Boot boot, boolean hostsFinish) {
+    // Only the command can give a machine another disk.
+    Optional<Blueprint> next =
+        Optional.of(boot.next().blueprint()).filter(it -> boot.seed() == Change.Seed.NONE);
     Promise<?> announced =
-        hostsUndo ? command.change(it -> Change.beginReplacement(it.machine())) : Promise.done();
+        hostsFinish
+            ? context
+                .cluster()
+                .store(boot.next().blueprint())
+                .then(done -> command.change(it -> Change.beginReplacement(it.machine(), next)))
+            : Promise.done();
     String silent =
         Program.named(
                 "its guest does not answer. To boot it anyway: ./vmft stop %s, then repeat this command with --new --discard-memory")
@@ -171,8 +186,7 @@ public final class ServiceCommand {
             done -> {
               context.note(
                   "Stopping its services. If this command is interrupted now, %s %s.",
-                  name,
-                  hostsUndo ? "boots as it was after a minute" : "stays off until you repeat it");
+                  name, hostsFinish ? "boots by itself" : "stays off until you repeat it");
               return powerOff();
             })
         .then(off -> off ? Promise.done() : Promise.failed(new IOException(silent)));
@@ -270,7 +284,11 @@ public final class ServiceCommand {
     MachineRecord machine = seen.machine();
     Optional<ServicesReport> report =
         seen.holder().map(ReplicaReport::services).filter(it -> !it.isStale());
-    Optional<String> problem = report.flatMap(ServicesReport::problem);
+    Optional<String> problem =
+        seen.holder()
+            .filter(ReplicaReport::keepsDeadGuest)
+            .map(it -> it.death().sentence().replaceFirst("\\.$", ""))
+            .or(() -> report.flatMap(ServicesReport::problem));
     if (!machine.has(Blueprint::hasServices)) {
       return Poll.done(new Started(machine, report, Optional.empty()));
     }

@@ -138,6 +138,18 @@ public record Blueprint(
     return settings.containsKey(Setting.SERVICES);
   }
 
+  /** Whether a machine can get from this blueprint to another one by updates, without a boot. */
+  public boolean runsLike(Blueprint other) {
+    return withoutUpdates().equals(other.withoutUpdates());
+  }
+
+  private Blueprint withoutUpdates() {
+    return hasServices()
+        ? with(Setting.SERVICES, "")
+            .with(Setting.PUBLISH, usesGateways() ? "" : settings.get(Setting.PUBLISH))
+        : this;
+  }
+
   public List<String> serviceNames() {
     return get(Setting.SERVICES).stream()
         .flatMap(it -> Stream.of(it.split(" ")))

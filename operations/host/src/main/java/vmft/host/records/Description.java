@@ -1,11 +1,14 @@
 package vmft.host.records;
 
+import java.util.Optional;
+
 /**
  * What operators want of a machine. Only their commands change that.
  *
  * @param version counts changes from 1
  * @param detached whether {@code vmft host} runs the replicas; otherwise {@code vmft up} does
  * @param replacing whether an {@code up} is powering the machine off in order to boot it again
+ * @param next what that {@code up} wants to boot; empty if hosts can only undo it
  * @param backups how many the machine should have, 1 or 2
  */
 public record Description(
@@ -14,9 +17,10 @@ public record Description(
     boolean detached,
     Blueprint blueprint,
     boolean replacing,
+    Optional<Blueprint> next,
     int backups) {
   public Description(long version, Wanted wanted, boolean detached, Blueprint blueprint) {
-    this(version, wanted, detached, blueprint, false, 1);
+    this(version, wanted, detached, blueprint, false, Optional.empty(), 1);
   }
 
   /** The state that hosts bring the machine into. */
@@ -28,7 +32,7 @@ public record Description(
 
   /** The next version. */
   public Description changed(Wanted state, boolean detach, Blueprint parts) {
-    return new Description(version + 1, state, detach, parts, false, backups);
+    return new Description(version + 1, state, detach, parts, false, Optional.empty(), backups);
   }
 
   public Description changed(Wanted state) {
@@ -36,6 +40,6 @@ public record Description(
   }
 
   public Description withBackups(int count) {
-    return new Description(version, wanted, detached, blueprint, replacing, count);
+    return new Description(version, wanted, detached, blueprint, replacing, next, count);
   }
 }

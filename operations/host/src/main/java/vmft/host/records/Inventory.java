@@ -9,6 +9,7 @@ import java.util.Set;
  * @param copies ids of its copies of the disk
  * @param savedBy the replica whose memory is saved here; empty if there is none
  * @param hasGuest whether it has all files of the guest
+ * @param hasNextGuest the same for {@link Description#next}
  * @param progress of its copy among {@link Copies#current}; empty if that has not been measured
  */
 public record Inventory(
@@ -16,13 +17,18 @@ public record Inventory(
     Set<String> copies,
     Optional<String> savedBy,
     boolean hasGuest,
+    boolean hasNextGuest,
     Optional<Progress> progress) {
   public Inventory(String host, Set<String> copies, Optional<String> savedBy, boolean hasGuest) {
-    this(host, copies, savedBy, hasGuest, Optional.empty());
+    this(host, copies, savedBy, hasGuest, false, Optional.empty());
   }
 
   public Inventory with(Progress measured) {
-    return new Inventory(host, copies, savedBy, hasGuest, Optional.of(measured));
+    return new Inventory(host, copies, savedBy, hasGuest, hasNextGuest, Optional.of(measured));
+  }
+
+  public Inventory withNextGuest() {
+    return new Inventory(host, copies, savedBy, hasGuest, true, progress);
   }
 
   public static Inventory empty(String host) {

@@ -73,8 +73,8 @@ import vmft.tls.Hosts.Host;
  *   fork                    left (a volume or a store), from (TERM:COUNT)
  *   none, or the kind of    why
  *     an obstacle
- *   running, stopped,       detached, replacing, backups, blueprint (a digest)
- *     removed
+ *   running, stopped,       detached, replacing, backups, blueprint and next (digests). The
+ *     removed                 arbiter frees the text of next after its grace period
  *   host                    votes, witness, draining, free (MiB), gateway, aside, arbiter, files,
  *                           clone, addresses; disk (mount point) with its state, room (MiB) and
  *                           found (the last damage, in ms since 1970)
@@ -159,7 +159,8 @@ public final class Records {
             .put("detached", next.detached())
             .put("replacing", next.replacing() ? true : "")
             .put("backups", next.backups() > 1 ? next.backups() : "")
-            .put("blueprint", Texts.digest(encode(next.blueprint())));
+            .put("blueprint", Texts.digest(encode(next.blueprint())))
+            .put("next", next.next().map(it -> Texts.digest(encode(it))).orElse(""));
     return new Write(
         new Term(key(seen.name() + WANT), next.version()),
         text.toString(),
@@ -272,7 +273,13 @@ public final class Records {
   public static Set<String> digests(List<Winner> records) {
     return records.stream()
         .filter(record -> keyOf(record).endsWith(WANT))
-        .flatMap(record -> Texts.namedBy(record.claim().claimant()).stream())
+        .map(record -> record.claim().claimant())
+        .flatMap(
+            text ->
+                Stream.concat(
+                    Texts.namedBy(text).stream(),
+                    Stream.of(Fields.parse(text).get("next"))
+                        .filter(it -> it.matches("[0-9a-f]+"))))
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
@@ -454,6 +461,7 @@ public final class Records {
                     fields.flag("detached"),
                     blueprint,
                     fields.flag("replacing"),
+                    Optional.ofNullable(blueprints.get(fields.get("next"))),
                     fields.number("backups") > 1 ? 2 : 1))
         .findFirst();
   }

@@ -138,7 +138,13 @@ class RecordsTest {
     assertState(hosts.claimed("saved;replica=ra;host=a"), MachineState.SAVED);
     Description replacing =
         new Description(
-            3, Description.Wanted.RUNNING, true, Situation.blueprint(Situation.VOLUME), true, 2);
+            3,
+            Description.Wanted.RUNNING,
+            true,
+            Situation.blueprint(Situation.VOLUME),
+            true,
+            Optional.empty(),
+            2);
     hosts.write(hosts.records.describe(hosts.machine(), replacing, Records.Reliance.NOTHING));
     assertState(hosts.claimed("off"), MachineState.REPLACING);
     assertState(hosts.wanted(Description.Wanted.REMOVED), MachineState.REMOVED);

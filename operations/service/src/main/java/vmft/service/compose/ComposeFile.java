@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -111,7 +112,37 @@ public final class ComposeFile {
     services
         .values()
         .forEach(service -> addAfterDependencies(service, services, ordered, Set.of()));
-    return new Application(List.copyOf(ordered.values()), ports.all(), true);
+    Application application = new Application(List.copyOf(ordered.values()), ports.all(), true);
+    chosen.forEach(
+        (name, keys) ->
+            obstacleToStartingFirst(application, application.service(name))
+                .ifPresent(
+                    why ->
+                        keys.get("deploy")
+                            .get("update_config")
+                            .report(
+                                "%s cannot start first, because %s; delete this key", name, why)));
+    return application;
+  }
+
+  /** The second container of a service needs an address of its own, and gets only connections. */
+  private static Optional<String> obstacleToStartingFirst(
+      Application application, Service service) {
+    Networking own = service.networking();
+    if (!service.lifecycle().startsFirst()) {
+      return Optional.empty();
+    } else if (own.ofMachine()
+        || own.ofService().isPresent()
+        || application.services().stream()
+            .anyMatch(it -> it.networking().ofService().equals(Optional.of(service.name())))) {
+      return Optional.of("it shares its network");
+    } else if (!own.addresses().isEmpty()) {
+      return Optional.of("it has a fixed address");
+    }
+    return application.ports().stream()
+        .filter(it -> it.service().equals(service.name()) && it.protocol().equals("udp"))
+        .findFirst()
+        .map(it -> "the clients of its UDP ports would stay with the old container");
   }
 
   private void choose(Value section, List<String> given) {

@@ -89,8 +89,7 @@ final class Keys {
         "placement",
         "update_config",
         "rollback_config");
-    for (String key :
-        List.of("mode", "endpoint_mode", "placement", "update_config", "rollback_config")) {
+    for (String key : List.of("mode", "endpoint_mode", "placement", "rollback_config")) {
       deploy.get(key).ignore("it is for Swarm");
     }
   }

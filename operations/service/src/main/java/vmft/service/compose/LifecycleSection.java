@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import vmft.core.Spelling;
 import vmft.service.HealthCheck;
 import vmft.service.Launch;
@@ -71,7 +72,17 @@ final class LifecycleSection {
         service.get("stop_signal").text(Lifecycle::requireSignal),
         service.get("stop_grace_period").duration(Lifecycle.USUAL.stopTime()),
         service.get("post_start").each(LifecycleSection::hook),
-        service.get("pre_stop").each(LifecycleSection::hook));
+        service.get("pre_stop").each(LifecycleSection::hook),
+        service.get("deploy").get("update_config").read(LifecycleSection::startsFirst, false));
+  }
+
+  private static boolean startsFirst(Value config) {
+    List<String> others =
+        List.of("parallelism", "delay", "failure_action", "monitor", "max_failure_ratio");
+    config.withOnly(Stream.concat(Stream.of("order"), others.stream()).toArray(String[]::new));
+    others.forEach(it -> config.get(it).ignore("services are updated one after the other"));
+    Value order = config.get("order");
+    return order.checked(() -> Lifecycle.isStartFirst(order.textOr("stop-first")));
   }
 
   /** Docker's users know the label from autoheal. Swarm heals all services that it may restart. */
@@ -83,7 +94,6 @@ final class LifecycleSection {
     return restart == Restart.NO ? Heal.NEVER : hasSwarmPolicy ? Heal.ALWAYS : Heal.ONCE_HEALTHY;
   }
 
-  /** {@code restart: true} needs nothing: a new version of one service restarts all. */
   private static Dependency dependency(String name, Value how) {
     how.withOnly("condition", "restart", "required");
     String condition = how.get("condition").textOr("service_started");
@@ -95,6 +105,7 @@ final class LifecycleSection {
         name,
         CONDITIONS.getOrDefault(condition, Condition.STARTED),
         how.get("required").flag(true),
+        how.get("restart").flag(false),
         how.origin());
   }
 

@@ -200,7 +200,7 @@ record MountsSection(Value top, String service) {
   /**
    * @param mayBeMissing whether Docker would create it as an empty folder
    */
-  private Mount bind(Value source, String target, boolean readOnly, boolean mayBeMissing) {
+  private Mount.Bind bind(Value source, String target, boolean readOnly, boolean mayBeMissing) {
     Path project = top.scope().folder();
     Path path = source.file();
     String written = source.text();
@@ -219,7 +219,8 @@ record MountsSection(Value top, String service) {
     String name = isRelative ? project.relativize(path).toString() : written;
     String place = source.checked(() -> Mount.requirePath("/" + placeOf(name))).substring(1);
     String shown = !isRelative || name.startsWith("..") ? name : name.isEmpty() ? "." : "./" + name;
-    return new Mount.Bind(target, path, shown, place, Mount.nameOf("file/" + name), readOnly);
+    return new Mount.Bind(
+        target, path, shown, place, Mount.nameOf("file/" + name), readOnly, false);
   }
 
   /** It must not depend on where the project or the home folder is on this host. */
@@ -296,7 +297,7 @@ record MountsSection(Value top, String service) {
       if (Stream.of("uid", "gid", "mode").anyMatch(use.entries()::containsKey)) {
         use.note("as in Docker, a file keeps its owner and mode");
       }
-      return bind(file.get("file"), target, true, false);
+      return bind(file.get("file"), target, true, false).asSecret();
     }
     Value variable = file.get("environment");
     String content =

@@ -52,11 +52,6 @@ public record DebianParts(Path runtime, Optional<Path> layer) {
     return new DebianParts(paths.get(0), paths.stream().skip(1).findFirst());
   }
 
-  /** A layer, which exists if the build has asked for it. */
-  Path translator() {
-    return runtime.resolve("translator.tar");
-  }
-
   /** The launcher has failed, and has said why. */
   public static final class Explained extends RuntimeException {
     private final int exitCode;

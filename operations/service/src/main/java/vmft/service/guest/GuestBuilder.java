@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -15,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -37,6 +35,7 @@ import vmft.service.Service;
 import vmft.service.image.ContainerDisk;
 import vmft.service.image.Image;
 import vmft.service.image.Layer;
+import vmft.service.image.Part;
 
 /**
  * Builds the guest of an application: the runtime's kernel, its initramfs with the settings
@@ -48,7 +47,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
   public static final int MIN_MEMORY_MIB = 192;
 
   private static final String KERNEL = "Image";
-  private static final String INITRD = "initramfs.cpio";
+  static final String INITRD = "initramfs.cpio";
   private static final String DISK = "containers.img";
   private static final String PROPERTIES = "guest.properties";
   private static final List<String> FILES = List.of(KERNEL, INITRD, DISK, PROPERTIES);
@@ -73,21 +72,21 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
    *
    * @param name becomes the host name
    * @param refresh whether to look for newer packages
-   * @return a folder with a {@code guest.properties}, which never changes
+   * @param kept the recipe whose copies stay as the guest has them
    * @throws VmftException with one line for wrong input
    */
-  public Path build(
+  public Draft draft(
       String name,
       Application application,
       ArchitectureChoice first,
-      Defaults defaults,
-      boolean refresh)
+      boolean refresh,
+      Optional<Recipe> kept)
       throws IOException, InterruptedException {
     ServiceImages found = ServiceImages.gather(application, first, cache, progress);
     Processor processor = found.choice().processor();
     Map<String, Image> images = new HashMap<>(found.images());
     boolean translates = !found.translated().isEmpty();
-    for (Service service : application.services()) {
+    for (Service service : kept.isEmpty() ? application.services() : List.<Service>of()) {
       CopiedPrograms.check(
           service, translates ? Set.of(Processor.values()) : Set.of(processor), progress);
       CopiedLinks.check(service.mounts(), progress);
@@ -103,7 +102,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     List<String> packages = new ArrayList<>();
     for (Service service : application.services()) {
       if (service.source() instanceof Service.Packages named) {
-        packages.addAll(withTools(named.names()));
+        packages.addAll(named.withTools());
       }
     }
     DebianParts parts = DebianParts.build(processor, packages, translates, refresh);
@@ -117,9 +116,38 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
               Image.Config.withEnvironment(PACKAGE_ENVIRONMENT));
       application.services().forEach(service -> images.putIfAbsent(service.name(), image));
     }
-    Optional<Layer> translator =
-        translates ? Optional.of(layerOf(parts.translator())) : Optional.empty();
-    return assemble(name, processor, application, images, translator, parts.runtime(), defaults);
+    Parts own = new Parts(kept.map(Recipe::keptCopies).orElse(Map.of()), progress);
+    return new Draft(
+        name, processor, application, images, own, Optional.of(new RuntimeFolder(parts.runtime())));
+  }
+
+  /** The same for a service that keeps its image, too. It fetches and builds nothing. */
+  public Draft draftLike(Recipe kept, String name, Application application, Processor processor) {
+    Map<String, Image> images = Map.of(Application.ONLY, kept.keptImage());
+    return new Draft(
+        name,
+        processor,
+        application,
+        images,
+        new Parts(kept.keptCopies(), progress),
+        Optional.empty());
+  }
+
+  /** Returns a file with one part for a running guest. It lasts while the cache is open. */
+  public Path pack(Draft draft, String key) throws IOException, InterruptedException {
+    return pack(key, draft.part(key));
+  }
+
+  /** The same for the part of the runtime. */
+  public Path packRuntime(Draft draft) throws IOException, InterruptedException {
+    Layer programs = draft.runtime().layer();
+    return pack(Parts.keyOf(programs), programs);
+  }
+
+  private Path pack(String key, Part part) throws IOException, InterruptedException {
+    Path file = cache.work().resolve(key);
+    write(new ContainerDisk().add(key, part), file);
+    return file;
   }
 
   public static int usualMemoryMiB(Application application) {
@@ -130,32 +158,18 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     return new Layer("sha256:" + FileDigest.of(file), file);
   }
 
-  private static List<String> withTools(List<String> packages) {
-    return Stream.concat(
-            packages.stream(),
-            Stream.of(packages.contains("busybox-static") ? "busybox-static" : "busybox"))
-        .distinct()
-        .toList();
-  }
-
-  private Path assemble(
-      String name,
-      Processor processor,
-      Application application,
-      Map<String, Image> images,
-      Optional<Layer> translator,
-      Path runtime,
-      Defaults defaults)
-      throws IOException, InterruptedException {
+  /** Returns a folder with a {@code guest.properties}, which never changes. */
+  public Path build(Draft draft, Defaults defaults) throws IOException, InterruptedException {
+    String name = draft.name;
+    Path runtime = draft.runtime().path();
+    Version version = draft.version(Map.of());
     ContainerDisk disk = new ContainerDisk();
-    String hostname = name.substring(0, Math.min(name.length(), 63));
-    RuntimeFolder parts = new RuntimeFolder(runtime);
-    Map<String, byte[]> files = new TreeMap<>(parts.firstModules());
-    new Settings(hostname, processor, application, images, disk, progress)
-        .files(parts.layer(), translator)
-        .forEach((path, text) -> files.put("services/" + path, text.getBytes(UTF_8)));
-    byte[] settings = archive(hostname, files);
-    String properties = properties(application, images, runtime, defaults);
+    version.parts().forEach(key -> disk.add(key, draft.part(key)));
+    Map<String, byte[]> files = new TreeMap<>(draft.runtime().firstModules());
+    version.files().forEach((path, text) -> files.put("built-in/" + path, text.getBytes(UTF_8)));
+    files.put("services/.runtime", addRuntime(draft, version, disk).getBytes(UTF_8));
+    byte[] settings = archive(draft.hostname(), files);
+    String properties = properties(draft, defaults);
     String key =
         Names.digest(
             String.join(
@@ -190,15 +204,40 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     return guest;
   }
 
+  /** Adds the runtime's own parts, and returns what the guest's scripts need to know of them. */
+  private static String addRuntime(Draft draft, Version version, ContainerDisk disk)
+      throws IOException {
+    Layer programs = draft.runtime().layer();
+    disk.add(Parts.keyOf(programs), programs);
+    String translator = "";
+    if (draft.translates()) {
+      Layer layer = layerOf(draft.runtime().translator());
+      disk.add(Parts.keyOf(layer), layer);
+      translator = Parts.folderOf(Parts.keyOf(layer));
+    }
+    String boot =
+        draft.bootFacts().entrySet().stream()
+            .map(Object::toString)
+            .collect(Collectors.joining(" "));
+    return Shell.variable("runtime", Parts.keyOf(programs))
+        + Shell.variable("translator", translator)
+        + Shell.variable("boot", boot)
+        + Shell.variable("built", Names.digest(version.digest() + boot));
+  }
+
+  private void write(ContainerDisk disk, Path file) throws InterruptedException {
+    try {
+      disk.write(file, progress);
+    } catch (IOException e) {
+      throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
+    }
+  }
+
   private Path packed(ContainerDisk disk) throws IOException, InterruptedException {
     Path file = cache.disk(disk.key());
     if (Files.notExists(file)) {
       Path unfinished = cache.work().resolve(DISK);
-      try {
-        disk.write(unfinished, progress);
-      } catch (IOException e) {
-        throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
-      }
+      write(disk, unfinished);
       Files.setPosixFilePermissions(unfinished, PosixFilePermissions.fromString("r--------"));
       DurableFile.adopt(unfinished);
       DurableFile.rename(unfinished, file);
@@ -229,11 +268,8 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     return bytes.toByteArray();
   }
 
-  private static String properties(
-      Application application, Map<String, Image> images, Path runtime, Defaults defaults)
-      throws IOException {
-    Properties ofRuntime = new Properties();
-    ofRuntime.load(new StringReader(Files.readString(runtime.resolve(PROPERTIES))));
+  private static String properties(Draft draft, Defaults defaults) throws IOException {
+    Application application = draft.application;
     int memory = defaults.memoryMiB().orElse(usualMemoryMiB(application));
     Stream<String> ports =
         Stream.concat(
@@ -245,7 +281,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
         container-disk=%s
         append=%s quiet
         memory-mib=%d
-        understands=address,address6,balloon,volume
+        understands=address,address6,balloon,base,volume
         kernel-version=%s
         service.images=%s
         service.routed=%s
@@ -256,25 +292,16 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
             KERNEL,
             INITRD,
             DISK,
-            ofRuntime.getProperty("append").replaceFirst(" (earlycon=sbi|earlyprintk=ttyS0)", ""),
+            draft
+                .runtime()
+                .property("append")
+                .replaceFirst(" (earlycon=sbi|earlyprintk=ttyS0)", ""),
             memory,
-            ofRuntime.getProperty("kernel-version"),
-            application.services().stream()
-                .map(it -> pinned(it, images.get(it.name())))
-                .collect(Collectors.joining(" ")),
+            draft.runtime().property("kernel-version"),
+            draft.imageNames(),
             application.routed(),
             defaults.volume().orElse(""),
             ports.collect(Collectors.joining(" ")));
-  }
-
-  private static String pinned(Service service, Image image) {
-    String source =
-        service.source() instanceof Service.Container container
-            ? container.reference().replaceFirst("@sha256:.*", "").replaceAll("[^\\w./:-]", "_")
-            : service.source() instanceof Service.Packages packages
-                ? "debian:" + String.join(",", withTools(packages.names()))
-                : "built";
-    return service.name() + "=" + source + "@" + image.digest();
   }
 
   /**

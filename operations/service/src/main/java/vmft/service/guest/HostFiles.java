@@ -9,9 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import vmft.service.Mount.Bind;
-import vmft.service.Progress;
-import vmft.service.image.ContainerDisk;
-import vmft.service.image.CopiedFiles;
 
 /**
  * Packs the host's files that a Compose file mounts, and tells {@code guest-images/runtime/data}
@@ -19,21 +16,28 @@ import vmft.service.image.CopiedFiles;
  */
 final class HostFiles {
   private final List<Bind> binds;
-  private final ContainerDisk disk;
-  private final Progress progress;
-  private final Map<Path, Integer> packed = new HashMap<>();
+  private final Parts parts;
 
-  HostFiles(List<Bind> binds, ContainerDisk disk, Progress progress) {
+  HostFiles(List<Bind> binds, Parts parts) {
     this.binds = binds;
-    this.disk = disk;
-    this.progress = progress;
+    this.parts = parts;
   }
 
   /** Where the guest has the host's version. A folder and a part of it are packed once. */
   String sourceOf(Bind bind) {
     Path whole = Files.exists(bind.source()) ? around(bind).get(0).source() : bind.source();
-    int number = packed.computeIfAbsent(whole, it -> disk.add(new CopiedFiles(it, true, progress)));
-    return "/images/%d/content%s".formatted(number, part(whole, bind));
+    return Parts.folderOf(parts.add(whole, true)) + "/content" + part(whole, bind);
+  }
+
+  /**
+   * What a container needs to be replaced for. Read-only files change in place, and a folder with
+   * data ignores the host.
+   */
+  String identityOf(Bind bind) {
+    boolean isFile = Files.isRegularFile(bind.source());
+    return bind.isSecret() || (isFile && !bind.readOnly())
+        ? parts.keyOf(bind.source(), true)
+        : isFile ? "file" : "folder";
   }
 
   /**

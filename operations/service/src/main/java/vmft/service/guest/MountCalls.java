@@ -5,29 +5,24 @@ import static vmft.service.guest.Shell.call;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import vmft.json.Json;
 import vmft.service.Application;
 import vmft.service.Mount;
 import vmft.service.Names;
-import vmft.service.Progress;
 import vmft.service.Service;
-import vmft.service.image.ContainerDisk;
-import vmft.service.image.CopiedFiles;
 import vmft.service.image.Image;
 
 /** The mounts of the services, as calls of {@code guest-images/runtime/container}. */
 final class MountCalls {
   private final Map<String, List<Mount>> mounts = new TreeMap<>();
-  private final ContainerDisk disk;
-  private final Progress progress;
+  private final Parts parts;
   private final HostFiles hostFiles;
 
-  MountCalls(
-      Application application, Map<String, Image> images, ContainerDisk disk, Progress progress) {
-    this.disk = disk;
-    this.progress = progress;
-    this.hostFiles = new HostFiles(application.binds(), disk, progress);
+  MountCalls(Application application, Map<String, Image> images, Parts parts) {
+    this.parts = parts;
+    this.hostFiles = new HostFiles(application.binds(), parts);
     for (Service service : application.services()) { // each comes after those that it borrows from
       Map<String, Mount> all = new TreeMap<>();
       images
@@ -57,7 +52,8 @@ final class MountCalls {
                 it.written(),
                 it.place(),
                 it.overlay(),
-                readOnly || it.readOnly()))
+                readOnly || it.readOnly(),
+                it.isSecret()))
         : Stream.empty();
   }
 
@@ -67,7 +63,12 @@ final class MountCalls {
 
   /** Each comes after those above it. */
   Stream<String> of(Service service) {
-    return mounts.get(service.name()).stream().map(this::callOf);
+    return mounts.get(service.name()).stream().map(it -> callOf(it, hostFiles::sourceOf));
+  }
+
+  /** The same without what can change in a running container. */
+  Stream<String> identityOf(Service service) {
+    return mounts.get(service.name()).stream().map(it -> callOf(it, hostFiles::identityOf));
   }
 
   /** The name of a text's file among the settings of its service. */
@@ -75,7 +76,7 @@ final class MountCalls {
     return "text-" + Names.digest(text.target());
   }
 
-  private String callOf(Mount mount) {
+  private String callOf(Mount mount, Function<Mount.Bind, String> sourceOf) {
     if (mount instanceof Mount.Volume volume) {
       return call(
           "volume",
@@ -93,7 +94,7 @@ final class MountCalls {
     }
     if (mount instanceof Mount.Bind bind) {
       return call(
-          "bound", bind.target(), access(bind.readOnly()), bind.place(), hostFiles.sourceOf(bind));
+          "bound", bind.target(), access(bind.readOnly()), bind.place(), sourceOf.apply(bind));
     }
     if (mount instanceof Mount.Text text) {
       return call("text", text.target(), fileOf(text), text.owner(), text.mode());
@@ -103,10 +104,7 @@ final class MountCalls {
     }
     Mount.Copy copy = (Mount.Copy) mount;
     return call(
-        "merged",
-        copy.target(),
-        disk.add(new CopiedFiles(copy.source(), false, progress)),
-        copy.name());
+        "merged", copy.target(), Parts.folderOf(parts.add(copy.source(), false)), copy.name());
   }
 
   private static String access(boolean readOnly) {

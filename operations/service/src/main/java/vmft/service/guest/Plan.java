@@ -1,5 +1,7 @@
 package vmft.service.guest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
@@ -29,15 +31,34 @@ record Plan(Application application, Map<String, Image> images, Processor machin
 
   private static final Duration MAX_CHECK = Duration.ofMinutes(1);
 
+  /** A little less than the supervisor keeps for each container. */
+  private static final int MAX_BYTES = 60_000;
+
   private static final Duration MIN_INTERVAL = Duration.ofMillis(100);
 
   /**
    * @throws VmftException if a dependency could never be met
    */
-  String words() {
-    return application.services().stream()
-        .map(it -> lifecycle(it) + check(it))
-        .collect(Collectors.joining());
+  String words(Service service) {
+    String words = lifecycle(service) + check(service);
+    if (words.getBytes(UTF_8).length > MAX_BYTES) {
+      throw VmftException.badInput(
+          "the health check of %s is too long; put it into a script", service.name());
+    }
+    return words;
+  }
+
+  /** Names a service's image with its digest, in one word. */
+  static String imageOf(Service service, Image image) {
+    return sourceOf(service.source()) + "@" + image.digest();
+  }
+
+  static String sourceOf(Service.Source source) {
+    return source instanceof Service.Container container
+        ? container.reference().replaceFirst("@sha256:.*", "").replaceAll("[^\\w./:-]", "_")
+        : source instanceof Service.Packages packages
+            ? "debian:" + String.join(",", packages.withTools())
+            : "built";
   }
 
   static long stopSeconds(Service service) {
@@ -49,6 +70,8 @@ record Plan(Application application, Map<String, Image> images, Processor machin
     Lifecycle lifecycle = service.lifecycle();
     String signal = lifecycle.stopSignal().or(image.config()::stopSignal).orElse("SIGTERM");
     return word("service", service.name())
+        + word("image", imageOf(service, image))
+        + word("starts_first", lifecycle.startsFirst())
         + word("remark", image.processor() != machine ? Processor.TRANSLATED : "")
         + word("folder", Settings.folder(service.launch(), image.config()))
         + word("open_input", service.sandbox().openInput())
@@ -132,7 +155,7 @@ record Plan(Application application, Map<String, Image> images, Processor machin
   }
 
   /** No argument of a program can contain the byte 0, so a value ends there. */
-  private static String word(String key, Object value) {
+  static String word(String key, Object value) {
     return key + "=" + value.toString().replaceFirst("(?s)\0.*", "") + "\0";
   }
 

@@ -3,10 +3,10 @@ package vmft.service.guest;
 import static vmft.service.Networking.ROUTER;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.service.Application;
@@ -17,14 +17,20 @@ import vmft.service.Service;
  * The network between the services of a Compose file. Each has a cable to the machine, which
  * routes.
  *
- * <p>The services use 10.0.3.1 to 10.0.3.17, or their {@code ipv4_address}. If the machine's own
- * network overlaps 10.0.3.0/24, they use 172.31.3.1 and up. A client that has one of these numbered
- * addresses appears in 198.18.3.0/24.
+ * <p>A service uses 10.0.3.N, or its {@code ipv4_address}. It keeps its number N through updates.
+ * With start-first, every other container has N + 100, and the machine leads N there. If the
+ * machine's own network overlaps 10.0.3.0/24, they use 172.31.3.1 and up. A client that has one of
+ * these numbered addresses appears in 198.18.3.0/24.
  *
  * <p>The machine forgets a silent connection after 90 days, a half-closed one after 5 days (10
  * minutes if its FIN came twice), and a UDP client after 10 minutes.
+ *
+ * @param numbers of all services; see {@link #number}
  */
-record Routes(Application application) {
+record Routes(Application application, Map<String, Integer> numbers) {
+  private static final int FIRST_NUMBER = 2;
+  private static final int SECOND_ADDRESS = 100;
+
   private static final String IPV6_NETWORK = "fd76:6d66:7403::";
 
   /** The service whose network this one uses; mostly itself. */
@@ -37,12 +43,23 @@ record Routes(Application application) {
         .orElse(service);
   }
 
-  private int number(Service service) {
-    return 2
-        + application.services().stream()
-            .map(Service::name)
-            .toList()
-            .indexOf(owner(service).name());
+  /**
+   * @param taken the numbers that the present and the previous version have given out
+   */
+  static Routes keeping(Application application, Map<String, Integer> taken) {
+    Map<String, Integer> numbers = new LinkedHashMap<>();
+    for (Service service : application.services()) {
+      int free = FIRST_NUMBER;
+      while (taken.containsValue(free) || numbers.containsValue(free)) {
+        free++;
+      }
+      numbers.put(service.name(), taken.getOrDefault(service.name(), free));
+    }
+    return new Routes(application, numbers);
+  }
+
+  int number(Service service) {
+    return numbers.get(owner(service).name());
   }
 
   /** Empty if the service has the machine's own. */
@@ -109,7 +126,8 @@ record Routes(Application application) {
 
   /**
    * For nftables. Only published ports lead from outside to a service. As on Docker's host, they
-   * are also open at the machine's inner addresses.
+   * are also open at the machine's inner addresses. {@code guest-images/runtime/routing} fills the
+   * chains 'published' and 'moved'.
    *
    * <p>A client that has one of the inner addresses appears in 198.18.3.0/24, which no network
    * routes (RFC 2544). Otherwise its answers would stay inside the machine.
@@ -119,17 +137,21 @@ record Routes(Application application) {
         table ip services {
           chain guard {
             type filter hook prerouting priority raw
-            iifname eth0 ip daddr %1$s-10.0.3.%2$d drop
-            iifname eth0 ip saddr %1$s-10.0.3.%2$d ip saddr set ip saddr & 0.0.0.255 | 198.18.3.0
+            iifname eth0 ip daddr %2$s drop
+            iifname eth0 ip saddr %2$s ip saddr set ip saddr & 0.0.0.255 | 198.18.3.0
         %3$s  }
           chain inward {
             type nat hook prerouting priority dstnat
             iifname eth0 jump published
             ip daddr %1$s jump published
+            jump moved
           }
           chain own {
             type nat hook output priority -100
             ip daddr 127.0.0.1 jump published
+            jump moved
+          }
+          chain moved {
           }
           chain outward {
             type nat hook postrouting priority srcnat
@@ -138,18 +160,29 @@ record Routes(Application application) {
           }
           chain renamed {
             type filter hook postrouting priority 200
-            ip daddr 198.18.3.1-198.18.3.%2$d ip daddr set ip daddr & 0.0.0.255 | 10.0.3.0
+            ip daddr %5$s ip daddr set ip daddr & 0.0.0.255 | 10.0.3.0
           }
         %4$s}
         """
         .formatted(
             ROUTER,
-            1 + application.services().size(),
+            range("10.0.3."),
             cabled().stream()
                 .flatMap(it -> it.networking().addresses().stream())
                 .map(it -> "    iifname eth0 ip daddr %s drop\n".formatted(it))
                 .collect(Collectors.joining()),
-            commonChains(it -> addresses(it).get(0)));
+            commonChains(),
+            range("198.18.3."));
+  }
+
+  /** The numbered addresses in a network. */
+  private String range(String network) {
+    return Stream.concat(
+            Stream.of("%s1-%1$s%d".formatted(network, Collections.max(numbers.values()))),
+            cabled().stream()
+                .filter(it -> it.lifecycle().startsFirst())
+                .map(it -> network + (number(it) + SECOND_ADDRESS)))
+        .collect(Collectors.joining(", ", "{ ", " }"));
   }
 
   /** For a machine with an IPv6 address. Services use IPv6 only towards the outside. */
@@ -170,17 +203,17 @@ record Routes(Application application) {
           }
         %s}
         """
-        .formatted(IPV6_NETWORK, commonChains(it -> "[" + ipv6Address(it) + "]"));
+        .formatted(IPV6_NETWORK, commonChains());
   }
 
   /**
    * NAT skips a segment that conntrack calls invalid. The machine would answer it with a reset, or
    * forward it with an inner address.
    */
-  private String commonChains(Function<Service, String> addressOf) {
+  private String commonChains() {
     return """
           chain published {
-        %s  }
+          }
           chain untranslated {
             type filter hook input priority filter
             ct state invalid meta l4proto tcp drop
@@ -191,7 +224,7 @@ record Routes(Application application) {
             ct state invalid oifname eth0 drop
         %s  }
         """
-        .formatted(published(addressOf), separations());
+        .formatted(separations());
   }
 
   /** Those with a network of their own. */
@@ -205,32 +238,39 @@ record Routes(Application application) {
     StringBuilder rules = new StringBuilder();
     for (Service from : cabled()) {
       if (from.networking().internal()) {
-        rules.append("    iifname %s oifname eth0 drop\n".formatted(cable(from)));
+        rules.append("    iifname %s oifname eth0 drop\n".formatted(cables(from)));
       }
       for (Service to : cabled()) {
-        if (namesOf(to, from).isEmpty()) {
-          rules.append("    iifname %s oifname %s drop\n".formatted(cable(from), cable(to)));
+        if (namesOf(to, from).isEmpty() && application.routed()) {
+          rules.append("    iifname %s oifname %s drop\n".formatted(cables(from), cables(to)));
         }
       }
     }
     return rules.toString();
   }
 
-  private String published(Function<Service, String> addressOf) {
-    StringBuilder rules = new StringBuilder();
-    for (Application.Port port : application.ports()) {
-      Service service = application.service(port.service());
-      if (!addresses(service).isEmpty()) {
-        rules.append(
-            "    %s dport %d dnat to %s:%d # %s\n"
-                .formatted(
-                    port.protocol(),
-                    port.published(),
-                    addressOf.apply(service),
-                    port.target(),
-                    port.publication()));
-      }
+  /** Also that of its other container, which an earlier version may still use. */
+  private String cables(Service service) {
+    return "{ %s, service%d }".formatted(cable(service), number(service) + SECOND_ADDRESS);
+  }
+
+  /** The calls of 'forward' that lead the published ports to a service. */
+  Stream<String> forwards(Service service) {
+    if (!application.routed()) { // DHCP's answers are for the machine
+      return Stream.of("tcp flags & (syn | ack) == syn", "udp dport != 68")
+          .map(it -> Shell.call("forward", it));
     }
-    return rules.toString();
+    return ports(service)
+        .map(it -> Shell.call("forward", it.protocol() + " dport " + it.published(), it.target()));
+  }
+
+  Stream<Application.Port> ports(Service service) {
+    return application.ports().stream().filter(it -> it.service().equals(service.name()));
+  }
+
+  /** Whether no other service has its address. */
+  boolean ownsNetwork(Service service) {
+    return application.services().stream()
+        .allMatch(it -> it.equals(service) || !addresses(it).equals(addresses(service)));
   }
 }

@@ -3,9 +3,11 @@ package vmft.service.guest;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Properties;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -21,6 +23,18 @@ import vmft.service.image.Layer;
 record RuntimeFolder(Path path) {
   /** Raise the number when {@link KernelModule} gives other bytes. */
   private static final String STRIPPED = "stripped-1.tar";
+
+  /** An entry of its guest.properties. */
+  String property(String key) throws IOException {
+    Properties properties = new Properties();
+    properties.load(new StringReader(Files.readString(path.resolve("guest.properties"))));
+    return properties.getProperty(key);
+  }
+
+  /** A layer, which exists if the build has asked for it. */
+  Path translator() {
+    return path.resolve("translator.tar");
+  }
 
   /** The modules that reach the container disk, by their paths in the initramfs. */
   Map<String, byte[]> firstModules() throws IOException {

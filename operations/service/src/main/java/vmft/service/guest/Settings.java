@@ -6,9 +6,9 @@ import static vmft.service.guest.Shell.variable;
 
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -22,18 +22,13 @@ import vmft.service.Mount;
 import vmft.service.Names;
 import vmft.service.Networking;
 import vmft.service.Processor;
-import vmft.service.Progress;
 import vmft.service.Sandbox;
 import vmft.service.Service;
 import vmft.service.Sysctls;
-import vmft.service.image.ContainerDisk;
 import vmft.service.image.Image;
 import vmft.service.image.Layer;
 
-/**
- * Writes the folder {@code /services} of a guest, which {@code guest-images/runtime/container}
- * reads.
- */
+/** Writes one version of a guest's services, which {@code guest-images/runtime/container} reads. */
 final class Settings {
   private static final String USUAL_PATH =
       "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -45,61 +40,68 @@ final class Settings {
   private final Processor processor;
   private final Application application;
   private final Map<String, Image> images;
-  private final ContainerDisk disk;
+  private final Parts parts;
   private final Routes routes;
   private final MountCalls mounts;
 
   /**
    * @param machine its host name
    * @param images of each service
-   * @param disk gets the layers and the copies
+   * @param parts gets the layers and the copies
+   * @param numbers see {@link Routes#keeping}
    */
   Settings(
       String machine,
       Processor processor,
       Application application,
       Map<String, Image> images,
-      ContainerDisk disk,
-      Progress progress) {
+      Parts parts,
+      Map<String, Integer> numbers) {
     this.machine = machine;
     this.processor = processor;
     this.application = application;
     this.images = images;
-    this.disk = disk;
-    this.routes = new Routes(application);
-    this.mounts = new MountCalls(application, images, disk, progress);
+    this.parts = parts;
+    this.routes = Routes.keeping(application, numbers);
+    this.mounts = new MountCalls(application, images, parts);
   }
 
   /**
    * Returns the text of each file, by its path below the folder.
    *
-   * @param translator empty unless an image needs it
    * @throws VmftException if a service could not start
    */
-  Map<String, String> files(Layer runtime, Optional<Layer> translator) {
-    Map<String, String> files = new TreeMap<>();
+  Map<String, String> files() {
+    TreeMap<String, String> files = new TreeMap<>();
     Set<String> modules = new TreeSet<>();
+    Map<String, String> digests = new HashMap<>();
     for (Service service : application.services()) {
       Image image = images.get(service.name());
       String folder = service.name() + "/";
       files.put(folder + "process", members(process(service, image.config())));
-      files.put(folder + "settings", variables(service, image) + functions(service));
-      files.put(folder + "hosts", routes.hosts(service, hostname(service)));
+      files.put(folder + "plan", new Plan(application, images, processor).words(service));
       files.put(folder + "hostname", hostname(service) + "\n");
       files.put(
           folder + "resolv.conf",
           routes.owner(service).networking().resolver().stream()
               .map(it -> it + "\n")
               .collect(Collectors.joining()));
-      if (routes.cabled().contains(service)) {
-        files.put(folder + "dnsmasq.conf", new NameServer(routes, service).settings());
-      }
       for (Mount mount : service.mounts()) {
         if (mount instanceof Mount.Text text) {
           files.put(folder + MountCalls.fileOf(text), text.content());
         } else if (mount instanceof Mount.Device device && device.path().matches(".*/(tun|fuse)")) {
           modules.add(device.path().replaceFirst(".*/", ""));
         }
+      }
+      String settings = variables(service, image) + functions(service);
+      String digest = digest(service, settings + files.subMap(folder, folder + "\uffff"), digests);
+      files.merge(folder + "plan", Plan.word("digest", digest), String::concat);
+      files.put(
+          folder + "settings",
+          settings + variable("digest", digest) + function("add_mounts", mounts.of(service)));
+      files.put(folder + "hosts", routes.hosts(service, hostname(service)));
+      if (routes.cabled().contains(service)) {
+        files.put(folder + "dnsmasq.conf", new NameServer(routes, service).settings());
       }
     }
     files.put(
@@ -108,20 +110,39 @@ final class Settings {
                 "services",
                 application.services().stream().map(Service::name).collect(Collectors.joining(" ")))
             + variable("modules", String.join(" ", modules))
-            + variable("translator", translator.map(it -> "/images/" + disk.add(it)).orElse(""))
+            + variable(
+                "numbers",
+                routes.numbers().entrySet().stream()
+                    .map(Object::toString)
+                    .collect(Collectors.joining(" ")))
             + function("import_all", mounts.imports())
-            + variable("runtime", "/images/" + disk.add(runtime)));
-    files.put(".plan", new Plan(application, images, processor).words());
+            + variable("parts", String.join(" ", parts.keys())));
     files.put(
         ".sysctls",
         application.sysctls().entrySet().stream()
             .map(it -> it.getKey() + "=" + it.getValue() + "\n")
             .collect(Collectors.joining()));
-    if (application.routed()) {
+    if (application.needsRoutes()) {
       files.put(".routes", routes.rules());
       files.put(".routes6", routes.ipv6Rules());
     }
     return files;
+  }
+
+  /**
+   * Changes with all that needs a new container. The names of the other services do not.
+   *
+   * @param earlier of the services that it depends on; it is added
+   */
+  private String digest(Service service, String files, Map<String, String> earlier) {
+    List<String> followed =
+        service.lifecycle().dependencies().stream()
+            .filter(Lifecycle.Dependency::follows)
+            .map(it -> earlier.get(it.service()))
+            .toList();
+    earlier.put(
+        service.name(), Names.digest(files + mounts.identityOf(service).toList() + followed));
+    return earlier.get(service.name());
   }
 
   private static String members(Map<String, ?> object) {
@@ -130,10 +151,11 @@ final class Settings {
   }
 
   private String hostname(Service service) {
-    return service
-        .launch()
-        .hostname()
-        .orElse(routes.addresses(service).isEmpty() ? machine : service.name());
+    return service.launch().hostname().orElse(hasOwnName(service) ? service.name() : machine);
+  }
+
+  private boolean hasOwnName(Service service) {
+    return application.routed() && !routes.addresses(service).isEmpty();
   }
 
   /** Members of the {@code process} of the OCI runtime specification. */
@@ -189,7 +211,7 @@ final class Settings {
   private Map<String, String> environment(Service service) {
     Map<String, String> environment = new TreeMap<>(Map.of("PATH", USUAL_PATH));
     // Some servers listen on that name, and the machine's name stands for a loopback address.
-    if (!routes.addresses(service).isEmpty() || service.launch().hostname().isPresent()) {
+    if (hasOwnName(service) || service.launch().hostname().isPresent()) {
       environment.put("HOSTNAME", hostname(service));
     }
     // Without a limit, .NET reserves 256 GiB of addresses on amd64, which is all that a process
@@ -247,6 +269,16 @@ final class Settings {
         + variable("address6", routes.ipv6Address(service))
         + variable("network", "/run/services/%s/network".formatted(routes.owner(service).name()))
         + variable("cable", routes.cable(service))
+        + variable("number", routes.number(service))
+        + variable("owns_network", routes.ownsNetwork(service))
+        + variable("starts_first", service.lifecycle().startsFirst())
+        + variable(
+            "targets",
+            routes
+                .ports(service)
+                .filter(it -> it.protocol().equals("tcp"))
+                .map(it -> Integer.toString(it.target()))
+                .collect(Collectors.joining(" ")))
         + variable("router", Networking.ROUTER)
         + variable("stop_seconds", Plan.stopSeconds(service));
   }
@@ -299,7 +331,7 @@ final class Settings {
    */
   private String layers(Image image, boolean isImage) {
     List<String> folders = new ArrayList<>();
-    image.layers().forEach(layer -> folders.add(0, "/images/" + disk.add(layer)));
+    image.layers().forEach(layer -> folders.add(0, Parts.folderOf(parts.add(layer))));
     if (!isImage || folders.isEmpty()) {
       folders.add(TOOLS);
     }
@@ -308,7 +340,7 @@ final class Settings {
 
   private String functions(Service service) {
     Lifecycle lifecycle = service.lifecycle();
-    return function("add_mounts", mounts.of(service))
+    return function("publish", routes.forwards(service))
         + function(
             "set_limits",
             service.sandbox().cgroup().entrySet().stream()

@@ -11,7 +11,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,9 +19,9 @@ import vmft.service.Names;
 import vmft.service.Progress;
 
 /**
- * A read-only file system with a numbered folder for each layer and each copy. The guest stacks the
- * layers with overlayfs, as Docker does. They pass through a pipe into {@code sqfstar}, so no name
- * from an image ever becomes a file of this host.
+ * A read-only file system with a folder for each layer and each copy. The guest stacks the layers
+ * with overlayfs, as Docker does. They pass through a pipe into {@code sqfstar}, so no name from an
+ * image ever becomes a file of this host.
  */
 public final class ContainerDisk {
   /** Of all files together. */
@@ -43,7 +42,7 @@ public final class ContainerDisk {
           .formatted(MAX_ENTRIES, MAX_NAME_BYTES >> 20);
 
   /** Part of the key, so that a release that packs differently packs again. */
-  private static final int FORMAT = 4;
+  private static final int FORMAT = 5;
 
   // The layout of squashfs.
   private static final int SUPERBLOCK_BYTES = 96;
@@ -54,16 +53,15 @@ public final class ContainerDisk {
 
   private final Map<String, Part> parts = new LinkedHashMap<>();
 
-  /** Returns the number of the part's folder. Equal parts share one. */
-  public int add(Part part) {
-    String key = part.key();
-    parts.putIfAbsent(key, part);
-    return List.copyOf(parts.keySet()).indexOf(key);
+  public ContainerDisk add(String folder, Part part) {
+    parts.put(folder, part);
+    return this;
   }
 
   /** Equal for disks with equal content, on this host. */
   public String key() {
-    return Names.digest(FORMAT + " " + parts.keySet());
+    return Names.digest(
+        FORMAT + " " + parts.keySet() + parts.values().stream().map(Part::key).toList());
   }
 
   static String noRoom(Path folder) {
@@ -150,12 +148,12 @@ public final class ContainerDisk {
     tar.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_POSIX);
     long total = 1 + parts.values().stream().mapToLong(Part::bytes).sum();
     AtomicLong done = new AtomicLong();
-    int number = 0;
     try {
-      for (Part part : parts.values()) {
-        part.writeTo(
-            new DiskFolder(tar, Integer.toString(number++), budget),
-            bytes -> progress.packed(done.addAndGet(bytes), total));
+      for (Map.Entry<String, Part> part : parts.entrySet()) {
+        part.getValue()
+            .writeTo(
+                new DiskFolder(tar, part.getKey(), budget),
+                bytes -> progress.packed(done.addAndGet(bytes), total));
       }
     } finally {
       progress.packed(total, total);

@@ -1,5 +1,7 @@
 package vmft.service.image;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -8,7 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,6 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.commons.io.IOUtils;
 import vmft.core.FileProblem;
+import vmft.core.Sha256;
 import vmft.core.VmftException;
 import vmft.service.Names;
 import vmft.service.Progress;
@@ -110,6 +116,32 @@ public final class CopiedFiles implements Part {
   public String key() {
     return Names.digest(
         entries.stream().map(it -> it.name + "\0" + it.version).collect(Collectors.joining("\0")));
+  }
+
+  /** It leaves out the times, which a new checkout of the same files changes. */
+  @Override
+  public String digest() {
+    MessageDigest digest = Sha256.create();
+    OutputStream out = new DigestOutputStream(OutputStream.nullOutputStream(), digest);
+    for (Entry entry : entries) {
+      try {
+        DiskFolder.Attributes is = entry.attributes;
+        Object detail =
+            entry.is.isSymbolicLink()
+                ? Files.readSymbolicLink(entry.path)
+                : entry.is.isRegularFile() ? entry.is.size() : "";
+        digest.update(
+            "%s\0%o %d %d %s\0"
+                .formatted(entry.name, is.mode(), is.user(), is.group(), detail)
+                .getBytes(UTF_8));
+        if (entry.is.isRegularFile()) {
+          copy(entry, out);
+        }
+      } catch (IOException e) {
+        throw VmftException.badInput("cannot copy %s: %s", entry.path, FileProblem.of(e));
+      }
+    }
+    return HexFormat.of().formatHex(digest.digest());
   }
 
   @Override

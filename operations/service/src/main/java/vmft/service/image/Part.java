@@ -8,6 +8,11 @@ public interface Part {
   /** Equal for parts with equal content, on this host. */
   String key();
 
+  /** Equal for parts with equal content, on every host. It may read all files. */
+  default String digest() {
+    return key();
+  }
+
   /** How much {@link #writeTo} reads. */
   long bytes();
 

@@ -45,9 +45,7 @@ public final class Transfer {
 
   /** Writes the files with the name {@code 0/content}. */
   public static void pack(CopiedFiles source, OutputStream out) throws IOException {
-    ContainerDisk disk = new ContainerDisk();
-    disk.add(source);
-    disk.writeTar(out, (path, bytes) -> {}, line -> {});
+    new ContainerDisk().add("0", source).writeTar(out, (path, bytes) -> {}, line -> {});
   }
 
   /**

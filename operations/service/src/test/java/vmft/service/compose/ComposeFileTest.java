@@ -360,10 +360,16 @@ final class ComposeFileTest {
             new Mount.Volume("/a", "web%a", false, true),
             new Mount.Volume("/b", "data", false, true),
             new Mount.Volume("/c", "real", true, false),
-            new Mount.Bind("/d", site, "./site", "project/site", "file%site", true),
+            new Mount.Bind("/d", site, "./site", "project/site", "file%site", true, false),
             new Mount.Memory("/e", List.of("size=67108864", "mode=01777")),
             new Mount.Bind(
-                "/run/secrets/key", key, "./key.txt", "project/key.txt", "file%key.txt", true))
+                "/run/secrets/key",
+                key,
+                "./key.txt",
+                "project/key.txt",
+                "file%key.txt",
+                true,
+                true))
         .isEqualTo(service(web(longForm) + top).mounts());
   }
 

@@ -30,6 +30,7 @@ final class DataScriptTest {
       stack() { rm -rf "$3" && cp -a "$2" "$3" && cp -a "$1/." "$3" && unmark "$3"; }
       unstack() { rm -r "$1"; }
       add_mount() { echo "mount $1 $3 ${2#"$PWD"/}"; }
+      add_view() { add_mount "$1" "$2" ro; }
       put() { mkdir -p "$(dirname "$1")" && echo "$2" >"$1"; }
       # use ro|rw PATH OVERLAY...
       use() {

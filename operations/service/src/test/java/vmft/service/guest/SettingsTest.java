@@ -28,7 +28,6 @@ import vmft.service.Names;
 import vmft.service.Processor;
 import vmft.service.Service;
 import vmft.service.compose.ComposeFile;
-import vmft.service.image.ContainerDisk;
 import vmft.service.image.Image;
 import vmft.service.image.Layer;
 
@@ -64,9 +63,21 @@ final class SettingsTest {
     for (Service service : application.services()) {
       images.put(service.name(), new Image("digest", Processor.RISCV64, layers, config));
     }
-    return new Settings(
-            "shop", Processor.RISCV64, application, images, new ContainerDisk(), line -> {})
-        .files(new Layer("runtime", folder), Optional.empty());
+    return files(application, images, Map.of());
+  }
+
+  /** Parts get numbers in place of their keys. */
+  private static Map<String, String> files(
+      Application application, Map<String, Image> images, Map<String, Integer> numbers) {
+    Parts parts = new Parts(Map.of(), line -> {});
+    Map<String, String> files =
+        new Settings("shop", Processor.RISCV64, application, images, parts, numbers).files();
+    int number = 0;
+    for (String key : parts.keys()) {
+      String name = Integer.toString(number++);
+      files.replaceAll((path, text) -> text.replace(key, name));
+    }
+    return files;
   }
 
   private Map<String, String> web(String keys) throws IOException {
@@ -79,7 +90,7 @@ final class SettingsTest {
 
   /** The values of some keys for the supervisor. */
   private static String plan(Map<String, String> files, String keys) {
-    return Stream.of(files.get(".plan").split("\0"))
+    return Stream.of(files.get("web/plan").split("\0"))
         .map(it -> it.split("=", 2))
         .filter(it -> it[0].matches(keys))
         .map(it -> "[" + it[1] + "]")
@@ -93,6 +104,7 @@ final class SettingsTest {
         show() { printf '[%s]' "$@"; }
         volume() { show volume "$@"; }
         bound() { show bound "$@"; }
+        forward() { show "$@"; }
         import() { show "$@"; echo; }
         in_memory() { show in_memory "$@"; }
         """;
@@ -166,8 +178,7 @@ final class SettingsTest {
 
   @Test
   void layerThatRepeatsIsMountedOnlyAtItsHighestPlace() throws Exception {
-    assertThat(shell(web("").get("web/settings"), "show $layers"))
-        .isEqualTo("[/images/0:/images/1]");
+    assertThat(shell(web("").get("web/settings"), "show $layers")).isEqualTo("[/parts/0:/parts/1]");
   }
 
   @Test
@@ -186,7 +197,7 @@ final class SettingsTest {
 
     assertThat(shell(files.get("web/settings"), "add_mounts"))
         .isEqualTo(
-            "[bound][/data][rw][project/site][/images/2/content][bound][/www][ro][project/site/static][/images/2/content/static]");
+            "[bound][/data][rw][project/site][/parts/2/content][bound][/www][ro][project/site/static][/parts/2/content/static]");
   }
 
   @Test
@@ -196,7 +207,7 @@ final class SettingsTest {
     Map<String, String> files =
         web("volumes: [./key:/key, './data:/all:ro', ./data/db:/db, ./new:/new]");
 
-    assertThat(shell(files.get(".machine"), "import_all").replaceAll("\\[/images/.*?]", "").lines())
+    assertThat(shell(files.get(".machine"), "import_all").replaceAll("\\[/parts/.*?]", "").lines())
         .containsExactly(
             "[project/new][./new][rw][missing][file%new/files/content]",
             "[project/data/db][./data/db][rw][present][file%data/files/content/db][file%data%db/files/content]",
@@ -218,6 +229,37 @@ final class SettingsTest {
     assertThat(shell(web("restart: always").get("web/settings"), "show $version"))
         .isEqualTo(versions.get(0))
         .isEqualTo("[" + Names.digest("{\"environment\":{},\"mounts\":[],\"ports\":[]}") + "]");
+  }
+
+  @Test
+  void onlyWhatAContainerCannotFollowChangesItsDigest() throws Exception {
+    String compose =
+        """
+        services:
+          db: {image: ./a, environment: [A=%s]}
+          idle: {image: ./a, depends_on: [db], volumes: ["./cert:/cert:ro"]}
+          web: {image: ./a, depends_on: {db: {condition: service_started, restart: true}}}
+          zoo: {image: ./a, secrets: [key]}
+        secrets: {key: {file: ./key}}
+        """;
+    Files.writeString(folder.resolve("cert"), "one");
+    Files.writeString(folder.resolve("key"), "one");
+    Version first = version(compose.formatted(1));
+
+    assertThat(changed(first, version(compose.formatted(2)))).containsExactly("db", "web");
+    Files.writeString(folder.resolve("cert"), "two");
+    assertThat(changed(first, version(compose.formatted(1)))).isEmpty();
+    Files.writeString(folder.resolve("key"), "two");
+    assertThat(changed(first, version(compose.formatted(1)))).containsExactly("zoo");
+  }
+
+  private Version version(String compose) throws IOException {
+    return new Version(files(compose, FULL), "", List.of());
+  }
+
+  private static Stream<String> changed(Version old, Version next) {
+    return Stream.of("db", "idle", "web", "zoo")
+        .filter(it -> !old.digestOf(it).equals(next.digestOf(it)));
   }
 
   @ParameterizedTest
@@ -262,10 +304,10 @@ final class SettingsTest {
     assertThat(files.get("home/settings")).contains("\naddresses=''\n");
     assertThat(files.get(".routes"))
         .contains(
-            "iifname service2 oifname eth0 drop",
-            "iifname eth0 ip daddr 172.20.0.5 drop",
-            "dport 80 dnat to 10.0.3.3:81")
-        .doesNotContain("iifname service3 oifname eth0", "8123");
+            "iifname { service2, service102 } oifname eth0 drop",
+            "iifname eth0 ip daddr 172.20.0.5 drop")
+        .doesNotContain("service103 } oifname eth0");
+    assertThat(shell(files.get("app/settings"), "publish")).isEqualTo("[tcp dport 80][81]");
   }
 
   @Test
@@ -286,7 +328,7 @@ final class SettingsTest {
   }
 
   @Test
-  void servicesWithoutACommonNetworkNeitherKnowNorReachEachOther() throws IOException {
+  void servicesWithoutACommonNetworkNeitherKnowNorReachEachOther() throws Exception {
     Map<String, String> files =
         files(
             """
@@ -304,18 +346,15 @@ final class SettingsTest {
         .doesNotContain("db", "no-resolv");
     assertThat(files.get("db/hosts")).endsWith("localhost\n10.0.3.2 app\n10.0.3.3 db\n");
     assertThat(files.get(".routes").lines().map(String::strip))
-        .filteredOn(it -> it.startsWith("iifname service"))
+        .filteredOn(it -> it.startsWith("iifname {"))
         .containsExactly(
-            "iifname service3 oifname service4 drop", "iifname service4 oifname service3 drop");
-    assertThat(files.get(".routes"))
-        .contains(
-            "tcp dport 8080 dnat to 10.0.3.4:80",
-            "udp dport 53 dnat to 10.0.3.4:54",
-            "iifname eth0 ip daddr 10.0.3.1-10.0.3.4 drop");
+            "iifname { service3, service103 } oifname { service4, service104 } drop",
+            "iifname { service4, service104 } oifname { service3, service103 } drop");
+    assertThat(shell(files.get("proxy/settings"), "show $addresses $address6; publish"))
+        .isEqualTo("[10.0.3.4][fd76:6d66:7403::4][tcp dport 8080][80][udp dport 53][54]");
+    assertThat(files.get(".routes")).contains("iifname eth0 ip daddr { 10.0.3.1-10.0.3.4 } drop");
     assertThat(files.get(".routes6"))
-        .contains(
-            "tcp dport 8080 dnat to [fd76:6d66:7403::4]:80",
-            "iifname service3 oifname service4 drop");
+        .contains("iifname { service3, service103 } oifname { service4, service104 } drop");
   }
 
   @Test
@@ -324,14 +363,10 @@ final class SettingsTest {
     Service any =
         ComposeFile.read(folder.resolve("compose.yaml"), Map.of(), line -> {}).services().get(0);
     Map<String, String> files =
-        new Settings(
-                "shop",
-                Processor.RISCV64,
-                Application.of(any.source(), any.launch(), List.of(), HealthCheck.OF_IMAGE),
-                Map.of(Application.ONLY, new Image("digest", Processor.RISCV64, List.of(), FULL)),
-                new ContainerDisk(),
-                line -> {})
-            .files(new Layer("runtime", folder), Optional.empty());
+        files(
+            Application.of(any.source(), any.launch(), List.of(), HealthCheck.OF_IMAGE, false),
+            Map.of(Application.ONLY, new Image("digest", Processor.RISCV64, List.of(), FULL)),
+            Map.of());
 
     assertThat(files).doesNotContainKey(".routes");
     assertThat(files.get("main/settings")).contains("\naddresses=''\n");

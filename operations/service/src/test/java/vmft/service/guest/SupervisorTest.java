@@ -3,6 +3,7 @@ package vmft.service.guest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,15 +33,17 @@ final class SupervisorTest {
 
   @BeforeAll
   static void compile() throws Exception {
-    List<String> line = new ArrayList<>(List.of(COMPILER.split(" ")));
-    line.addAll(List.of("-I" + SOURCES, "-o", program(), "src/test/c/decisions.c"));
-    List.of("decide", "describe", "health", "plan", "text", "thrashing")
-        .forEach(it -> line.add(SOURCES + it + ".c"));
-    assertThat(output(new ProcessBuilder(line))).isEmpty();
+    for (String name : List.of("decisions", "updates")) {
+      List<String> line = new ArrayList<>(List.of(COMPILER.split(" ")));
+      line.addAll(List.of("-I" + SOURCES, "-o", program(name), "src/test/c/" + name + ".c"));
+      List.of("decide", "describe", "health", "plan", "text", "thrashing", "update")
+          .forEach(it -> line.add(SOURCES + it + ".c"));
+      assertThat(output(new ProcessBuilder(line))).isEmpty();
+    }
   }
 
-  private static String program() {
-    return built.resolve("decisions").toString();
+  private static String program(String name) {
+    return built.resolve(name).toString();
   }
 
   private static String output(ProcessBuilder command) throws Exception {
@@ -52,6 +55,26 @@ final class SupervisorTest {
 
   /** Feeds the events of the script, and expects exactly its actions. */
   private void play(String services, String script, String... options) throws Exception {
+    Files.writeString(folder.resolve("plan"), plan(services));
+    Path events =
+        Files.write(
+            folder.resolve("events"), script.lines().filter(it -> !it.contains("->")).toList());
+    List<String> line = new ArrayList<>(List.of(program("decisions"), "plan"));
+    line.addAll(List.of(options));
+    ProcessBuilder decisions =
+        new ProcessBuilder(line).directory(folder.toFile()).redirectInput(events.toFile());
+
+    assertThat(output(decisions).replace(" \n", "\n")).isEqualTo(script);
+  }
+
+  /** Writes a plan for the event "wish". */
+  private void wish(int version, String services) throws IOException {
+    Files.writeString(
+        folder.resolve("v" + version), Plan.word("version", version) + plan(services));
+  }
+
+  /** The digest of each service is its image. */
+  private String plan(String services) throws IOException {
     Path compose =
         Files.writeString(folder.resolve("compose.yaml"), "services:\n" + services.indent(2));
     Application application = ComposeFile.read(compose, Map.of(), line -> {});
@@ -59,17 +82,10 @@ final class SupervisorTest {
         new Image("digest", Processor.RISCV64, List.of(), Image.Config.withEnvironment(List.of()));
     Map<String, Image> images =
         application.services().stream().collect(Collectors.toMap(Service::name, it -> image));
-    Path plan =
-        Files.writeString(
-            folder.resolve("plan"), new Plan(application, images, Processor.RISCV64).words());
-    Path events =
-        Files.write(
-            folder.resolve("events"), script.lines().filter(it -> !it.contains("->")).toList());
-    List<String> line = new ArrayList<>(List.of(program(), plan.toString()));
-    line.addAll(List.of(options));
-
-    assertThat(output(new ProcessBuilder(line).redirectInput(events.toFile())).replace(" \n", "\n"))
-        .isEqualTo(script);
+    Plan plan = new Plan(application, images, Processor.RISCV64);
+    return application.services().stream()
+        .map(it -> plan.words(it) + Plan.word("digest", Plan.sourceOf(it.source())))
+        .collect(Collectors.joining());
   }
 
   @Test
@@ -505,6 +521,58 @@ final class SupervisorTest {
         42 stall 2 800
         42 -> exhausted
         43 stall 2 900
+        """);
+  }
+
+  /** {@code src/test/c/updates.c} has the faults, and what must hold. */
+  @Test
+  void everyUpdateEndsWithWholeVersions() throws Exception {
+    assertThat(output(new ProcessBuilder(program("updates"), "0", "20000")))
+        .isEqualTo("20000 seeds passed\n");
+  }
+
+  @Test
+  void newContainerThatStartsFirstServesOnceItIsHealthy() throws Exception {
+    String services =
+        """
+        db: {image: ./a}
+        web: {image: ./%s, healthcheck: {test: ready, interval: 2s}, deploy: {update_config: {order: start-first}}}
+        """;
+    wish(1, services.formatted("b"));
+    play(
+        services.formatted("a"),
+        """
+        0 -> prepare
+        0 prepared db
+        0 -> launch db
+        0 prepared web
+        0 -> launch web
+        0 launched db
+        0 launched web
+        1 wish v1
+        1 -> prepare
+        1 prepared web+
+        1 -> launch web+
+        1 launched web+
+        1 report
+        1 -> db running
+        1 -> web starting
+        1 -> #version 1
+        1 -> #update runs web
+        2 -> check web
+        3 -> check web+
+        3 checked web+ 0
+        3 -> say web+ is healthy
+        3 -> say web+ has its new version
+        3 -> accept web+
+        3 step-ended
+        3 -> pre-stop web
+        4 pre-stop-ended web
+        4 -> signal web 15
+        4 ended web 0
+        4 -> remove web
+        4 step-ended
+        4 -> tidy
         """);
   }
 }

@@ -34,9 +34,9 @@ final class ContainerDiskTest {
 
   private Path pack(byte[]... layers) throws Exception {
     ContainerDisk disk = new ContainerDisk();
-    for (byte[] layer : layers) {
-      Path file = Files.write(Files.createTempFile(folder, "layer", ""), layer);
-      disk.add(new Layer(file.getFileName().toString(), file));
+    for (int i = 0; i < layers.length; i++) {
+      Path file = Files.write(Files.createTempFile(folder, "layer", ""), layers[i]);
+      disk.add(Integer.toString(i), new Layer(file.getFileName().toString(), file));
     }
     return write(disk);
   }
@@ -133,7 +133,8 @@ final class ContainerDiskTest {
   @Test
   void closingBlocksAreAWriteOfTheirOwn() throws Exception {
     ContainerDisk disk = new ContainerDisk();
-    disk.add(new Layer("a", Files.write(folder.resolve("a"), new Tar().file("a", "x").bytes())));
+    disk.add(
+        "0", new Layer("a", Files.write(folder.resolve("a"), new Tar().file("a", "x").bytes())));
     ByteArrayOutputStream pipe = new ByteArrayOutputStream();
     BufferedOutputStream buffer = new BufferedOutputStream(pipe);
     disk.writeTar(buffer, (path, bytes) -> {}, line -> {});
@@ -268,7 +269,9 @@ final class ContainerDiskTest {
     ContainerDisk disk = new ContainerDisk();
     CopiedFiles copy = new CopiedFiles(source, false, line -> {});
 
-    assertThat(disk.add(copy)).isEqualTo(disk.add(new CopiedFiles(source, false, line -> {})));
+    disk.add("0", copy);
+
+    assertThat(new CopiedFiles(source, false, line -> {}).key()).isEqualTo(copy.key());
     assertThat(list(write(disk)))
         .endsWith("-rwxr-x--- 0/0 0/content/run", "lrwxrwxrwx 0/0 0/content/up -> ..");
     Files.writeString(script, "longer");

@@ -165,7 +165,7 @@ final class ServicesFuzzTest implements FuzzTarget {
 
   private void pack(byte[] layer) throws IOException {
     ContainerDisk disk = new ContainerDisk();
-    disk.add(new Layer("fuzz", Files.write(folder.resolve("layer"), layer)));
+    disk.add("0", new Layer("fuzz", Files.write(folder.resolve("layer"), layer)));
     ByteArrayOutputStream packed = new ByteArrayOutputStream();
     AtomicLong spent = new AtomicLong();
     try {

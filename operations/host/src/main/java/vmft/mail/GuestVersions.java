@@ -1,0 +1,168 @@
+package vmft.mail;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Gives a running guest a new version of its services; {@code guest-images/runtime/receive} is the
+ * other end.
+ */
+public record GuestVersions(GuestCommand.Route route) {
+  private static final String PROGRAM = "/usr/lib/vmft/receive";
+  private static final int MAX_ANSWER_BYTES = 1 << 20;
+  private static final GuestCommand.Input NO_INPUT = out -> {};
+
+  /** What a guest has. Its lines are {@code KEY VALUE}. */
+  public record State(List<String> lines) {
+    private Stream<String> all(String key) {
+      return lines.stream()
+          .filter(it -> it.startsWith(key + " "))
+          .map(it -> it.substring(key.length() + 1));
+    }
+
+    /** Of words NAME=VALUE, or of lines with two words. Later ones count. */
+    private Map<String, String> pairs(Stream<String> words, String separator) {
+      Map<String, String> pairs = new LinkedHashMap<>();
+      words
+          .map(it -> it.split(separator, 2))
+          .filter(it -> it.length == 2)
+          .forEach(it -> pairs.put(it[0], it[1]));
+      return pairs;
+    }
+
+    private Stream<String> words(String key) {
+      return all(key).flatMap(it -> Stream.of(it.split(" ")));
+    }
+
+    private long number(String key, int index) {
+      return words(key)
+          .skip(index)
+          .findFirst()
+          .filter(it -> it.matches("\\d{1,12}"))
+          .map(Long::parseLong)
+          .orElse(0L);
+    }
+
+    public long version() {
+      return number("version", 0);
+    }
+
+    /** Of its version; empty if the update to that is incomplete or has failed. */
+    public Optional<String> digest() {
+      return all("digest").findFirst();
+    }
+
+    /** What only a boot changes. */
+    public Map<String, String> bootFacts() {
+      return pairs(words("boot"), "=");
+    }
+
+    public Set<String> parts() {
+      return all("part").collect(Collectors.toSet());
+    }
+
+    /** The numbers of the services' addresses, also those of the previous version. */
+    public Map<String, Integer> numbers() {
+      return pairs(words("numbers"), "=").entrySet().stream()
+          .filter(it -> it.getValue().matches("\\d\\d?"))
+          .collect(Collectors.toMap(Map.Entry::getKey, it -> Integer.parseInt(it.getValue())));
+    }
+
+    /** The digest of each service's container. */
+    public Map<String, String> containers() {
+      return pairs(all("runs").filter(it -> it.matches("[\\w.-]+ \\w+")), " ");
+    }
+
+    public Optional<String> recipe() {
+      return all("recipe").findFirst();
+    }
+
+    /** The host's note about the previous version; empty if there is no such version. */
+    public Optional<String> previous() {
+      return all("previous").findFirst();
+    }
+
+    public long freeBytes() {
+      return number("room", 0) * number("room", 2);
+    }
+
+    public long volumeBytes() {
+      return number("room", 1) * number("room", 2);
+    }
+
+    @Override
+    public String toString() {
+      return "State[version %d]".formatted(version()); // the recipe has secrets
+    }
+  }
+
+  public State describe() throws IOException, InterruptedException {
+    return new State(ask(NO_INPUT, "describe"));
+  }
+
+  /** Keeps the guest from deleting these parts before their version arrives. */
+  public void expect(List<String> parts) throws IOException, InterruptedException {
+    var unused =
+        ask(NO_INPUT, Stream.concat(Stream.of("expect"), parts.stream()).toArray(String[]::new));
+  }
+
+  public void sendPart(String key, Path file) throws IOException, InterruptedException {
+    var unused = ask(out -> Files.copy(file, out), "part", key, Long.toString(Files.size(file)));
+  }
+
+  /** Gives the guest the runtime for its next boot, after the part with that key. */
+  public void sendRuntime(String key, String digest, Path initramfs)
+      throws IOException, InterruptedException {
+    String bytes = Long.toString(Files.size(initramfs));
+    var unused = ask(out -> Files.copy(initramfs, out), "runtime", key, digest, bytes);
+  }
+
+  /**
+   * Begins an update, which the guest then finishes by itself. Returns the guest's remarks.
+   *
+   * @param tar the next version; empty for the previous one
+   * @param present the number of the version that it replaces
+   * @param note one word, for {@link State#previous}
+   * @param ports the guest's published TCP ports
+   */
+  public List<String> begin(Optional<byte[]> tar, long present, String note, List<Integer> ports)
+      throws IOException, InterruptedException {
+    return printable(
+        ask(
+            out -> out.write(tar.orElse(new byte[0])),
+            tar.isPresent() ? "version" : "rollback",
+            Long.toString(present),
+            note,
+            ports.stream().map(Object::toString).collect(Collectors.joining(" "))));
+  }
+
+  /** The last output of the container that has failed an update. */
+  public List<String> failedOutput() throws IOException, InterruptedException {
+    return printable(ask(NO_INPUT, "failure"));
+  }
+
+  private static List<String> printable(List<String> lines) {
+    return lines.stream().map(it -> it.replaceAll("[\\p{Cc}&&[^\\t]]", "?")).toList();
+  }
+
+  private List<String> ask(GuestCommand.Input input, String... arguments)
+      throws IOException, InterruptedException {
+    List<String> words = new ArrayList<>(List.of("machine", PROGRAM));
+    words.addAll(List.of(arguments));
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    GuestCommand.run(route, words, input, GuestCommand.limited(out, MAX_ANSWER_BYTES));
+    return out.toString(UTF_8).lines().toList();
+  }
+}

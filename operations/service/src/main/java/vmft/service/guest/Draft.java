@@ -1,0 +1,177 @@
+package vmft.service.guest;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.StreamSupport;
+import vmft.core.VmftException;
+import vmft.json.Json;
+import vmft.service.Application;
+import vmft.service.Names;
+import vmft.service.Processor;
+import vmft.service.image.Image;
+import vmft.service.image.Layer;
+import vmft.service.image.Part;
+
+/**
+ * An application whose images have been found. It becomes a new guest, or the next version of the
+ * services in a running one.
+ */
+public final class Draft {
+  /**
+   * Raise it when the runtime of an earlier release could not run what {@link Settings} writes, or
+   * could not continue its boot with this release's runtime.
+   */
+  private static final int FORMAT = 1;
+
+  // The keys of what only a boot changes
+  private static final String KIND = "kind";
+  private static final String SYSCTLS = "sysctls";
+  private static final String TRANSLATOR = "translator";
+  private static final String KERNEL = "kernel";
+  private static final String RUNTIME = "runtime";
+
+  final String name;
+  final Application application;
+  final Map<String, Image> images;
+  final Parts parts;
+  private final Processor processor;
+
+  /** Empty if the images stay as the guest has them. */
+  private final Optional<RuntimeFolder> runtime;
+
+  Draft(
+      String name,
+      Processor processor,
+      Application application,
+      Map<String, Image> images,
+      Parts parts,
+      Optional<RuntimeFolder> runtime) {
+    this.name = name;
+    this.processor = processor;
+    this.application = application;
+    this.images = images;
+    this.parts = parts;
+    this.runtime = runtime;
+  }
+
+  public Application application() {
+    return application;
+  }
+
+  String hostname() {
+    return name.substring(0, Math.min(name.length(), 63));
+  }
+
+  /** A word {@code SERVICE=IMAGE} for each service. */
+  public String imageNames() {
+    return application.services().stream()
+        .map(it -> it.name() + "=" + Plan.imageOf(it, images.get(it.name())))
+        .collect(Collectors.joining(" "));
+  }
+
+  boolean translates() {
+    return images.values().stream().anyMatch(it -> it.processor() != processor);
+  }
+
+  RuntimeFolder runtime() {
+    return runtime.orElseThrow(Draft::lacksImage);
+  }
+
+  Part part(String key) {
+    Part part = parts.get(key);
+    if (part instanceof Layer layer && layer.file() == null) {
+      throw lacksImage();
+    }
+    return part;
+  }
+
+  private static VmftException lacksImage() {
+    return VmftException.badInput(
+        "this change needs a boot with the image; add --refresh, or repeat all options of the service");
+  }
+
+  /**
+   * @param numbers see {@link Routes#keeping}
+   */
+  public Version version(Map<String, Integer> numbers) {
+    Map<String, String> files =
+        new Settings(hostname(), processor, application, images, parts, numbers).files();
+    String digest = Names.digest(files.toString());
+    files.merge(".machine", Shell.variable("digest", digest), String::concat);
+    if (!application.routed()) {
+      files.put(".recipe", Json.line(Recipe.of(application, images.get(Application.ONLY), parts)));
+    }
+    return new Version(
+        files, digest, StreamSupport.stream(parts.keys().spliterator(), false).toList());
+  }
+
+  /** What only a boot changes, as words {@code KEY=VALUE}. */
+  Map<String, String> bootFacts() throws IOException {
+    Map<String, String> facts = new TreeMap<>();
+    facts.put(KIND, FORMAT + (application.routed() ? "-compose" : "-single"));
+    facts.put(SYSCTLS, Names.digest(application.sysctls().toString()));
+    if (translates()) {
+      facts.put(TRANSLATOR, "yes");
+    }
+    if (runtime.isPresent()) {
+      facts.put(KERNEL, runtime.get().property("kernel-version").replace(' ', '_'));
+      facts.put(
+          RUNTIME, Names.digest(Files.readString(runtime.get().path().resolve("SHA256SUMS"))));
+    }
+    return facts;
+  }
+
+  /**
+   * What a running guest cannot change, in the operator's words.
+   *
+   * @param ofGuest its {@link #bootFacts}
+   * @param wantsKernel whether another kernel counts
+   */
+  public List<String> reasonsToBoot(Map<String, String> ofGuest, boolean wantsKernel)
+      throws IOException {
+    Map<String, String> words =
+        Map.of(
+            KIND,
+            "the kind of its services",
+            SYSCTLS,
+            "--sysctl",
+            TRANSLATOR,
+            "its translator",
+            KERNEL,
+            "its kernel");
+    return bootFacts().entrySet().stream()
+        .filter(it -> !it.getValue().equals(ofGuest.get(it.getKey())))
+        .map(Map.Entry::getKey)
+        .filter(it -> words.containsKey(it) && (wantsKernel || !it.equals(KERNEL)))
+        .map(words::get)
+        .toList();
+  }
+
+  /** Whether a guest with these {@link #bootFacts} has another kernel than a new one would get. */
+  public boolean hasOtherKernelThan(Map<String, String> ofGuest) throws IOException {
+    return runtime.isPresent() && !bootFacts().get(KERNEL).equals(ofGuest.get(KERNEL));
+  }
+
+  /**
+   * A runtime that a running guest can keep for its next boot.
+   *
+   * @param key of its part
+   */
+  public record NextRuntime(String key, String digest, Path initramfs) {}
+
+  /** Empty if a guest with these {@link #bootFacts} has this runtime, or another kernel. */
+  public Optional<NextRuntime> runtimeFor(Map<String, String> ofGuest) throws IOException {
+    String digest = bootFacts().get(RUNTIME);
+    if (runtime.isEmpty() || digest.equals(ofGuest.get(RUNTIME)) || hasOtherKernelThan(ofGuest)) {
+      return Optional.empty();
+    }
+    Path initramfs = runtime.get().path().resolve(GuestBuilder.INITRD);
+    return Optional.of(new NextRuntime(Parts.keyOf(runtime.get().layer()), digest, initramfs));
+  }
+}

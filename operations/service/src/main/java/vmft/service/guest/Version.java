@@ -1,0 +1,49 @@
+package vmft.service.guest;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+
+/**
+ * One version of a guest's services; see {@code guest-images/runtime/versions}.
+ *
+ * @param files their texts by their paths. They have the secrets
+ * @param digest changes with anything that the guest would notice
+ * @param parts the keys of its layers and copies
+ */
+public record Version(Map<String, String> files, String digest, List<String> parts) {
+  /** Another one than that of a running container means that the service gets a new one. */
+  public String digestOf(String service) {
+    return files.get(service + "/plan").replaceFirst("(?s).*\0digest=(\\w+)\0", "$1");
+  }
+
+  /** The file .machine comes last, so that the guest notices an archive that is cut short. */
+  public byte[] tar() throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (TarArchiveOutputStream tar = new TarArchiveOutputStream(bytes, UTF_8.name())) {
+      tar.setLongFileMode(TarArchiveOutputStream.LONGFILE_GNU);
+      for (String path :
+          files.keySet().stream().sorted(Comparator.comparing(".machine"::equals)).toList()) {
+        byte[] content = files.get(path).getBytes(UTF_8);
+        TarArchiveEntry entry = new TarArchiveEntry(path);
+        entry.setSize(content.length);
+        entry.setModTime(0);
+        tar.putArchiveEntry(entry);
+        tar.write(content);
+        tar.closeArchiveEntry();
+      }
+    }
+    return bytes.toByteArray();
+  }
+
+  @Override
+  public String toString() {
+    return "Version[%s]".formatted(digest);
+  }
+}
