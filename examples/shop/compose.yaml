@@ -4,6 +4,7 @@
 #   ./vmft up shop --file examples/shop/compose.yaml --detach
 #   curl --retry 10 --retry-all-errors localhost:8080/orders    # Python takes some seconds to start
 #   curl --data teapot localhost:8080/orders
+#   SHOP_RELEASE=1 ./vmft up shop --file examples/shop/compose.yaml --detach    # an update that no client notices
 services:
   web:
     image: ${IMAGES:-./images}:python
@@ -13,13 +14,17 @@ services:
       - ./app.py:/shop/app.py:ro
     environment:
       PGHOST: db
-      PGUSER: postgres
+      PGUSER: ${SHOP_USER:-postgres}
       PGPASSWORD: ${SHOP_PASSWORD:-example}
+      RELEASE: ${SHOP_RELEASE:-0}
     ports:
       - "8080:8000"
     depends_on:
       db:
         condition: service_healthy
+    deploy:
+      update_config:
+        order: start-first
     restart: unless-stopped
 
   db:

@@ -155,7 +155,7 @@ extra_needs() {
     "soak hosts "* | "soak damage "* | "soak upgrade "* | "soak blackout "*) echo e2fsprogs postgresql ;;
     "demo linux-disk "*) echo e2fsprogs cpio ;;
     "demo debian "* | "soak compilers "*) echo e2fsprogs ssh ;;
-    "demo shop "*) echo e2fsprogs sqfstar skopeo umoci ;;
+    "demo shop "* | "demo update "*) echo e2fsprogs sqfstar skopeo umoci ;;
     "bench "*[nN][bB][dD]*) echo nbdkit fio ;;
   esac
 }

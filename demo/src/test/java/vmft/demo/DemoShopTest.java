@@ -10,8 +10,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.JavaCommand;
+import vmft.cluster.Programs;
 
-/** Runs {@code vmft demo shop} in tools/lab. */
+/** Runs {@code vmft demo shop} and {@code vmft demo update} in tools/lab. */
 @Tag("campaign")
 class DemoShopTest {
   private static final Path HOME = Path.of("..").toAbsolutePath().normalize();
@@ -19,21 +20,36 @@ class DemoShopTest {
   @TempDir private Path folder;
 
   @Test
+  void fiftyUpdatesFailNoRequest() throws Exception {
+    assertThat(run("update", "--updates", "50"))
+        .contains("the primary is killed", "requests failed in 50 updates");
+  }
+
+  @Test
   void composeFileKeepsEveryConfirmedOrderThroughPowerCuts() throws Exception {
     Path log = folder.resolve("log");
     List<String> probe = inLab(List.of(LabTest.LAB, "disk", "a", folder + "/probe"));
     assumeTrue(LabTest.run(log, probe) == 0, () -> LabTest.text(log));
+
+    assertThat(run("shop")).contains("a (primary)", "a, b and c are off", "PROVED: none of");
+  }
+
+  /** Returns the output of a demo that has succeeded. */
+  private String run(String name, String... options) throws Exception {
+    Path log = folder.resolve("log");
     // The lab cannot reach Debian's mirrors, so the images are built before it starts.
     String images = folder + "/images";
     int built = LabTest.run(log, List.of(HOME + "/examples/shop/build-images", images));
     assumeTrue(built != 3, () -> LabTest.text(log)); // a tool or the mirror is missing
     assertThat(built).as(() -> LabTest.text(log)).isZero();
 
-    List<String> demo = List.of("demo", "shop", "--images", images, "--dir", folder + "/run");
+    List<String> demo =
+        Programs.concat(
+            List.of("demo", name, "--images", images, "--dir", folder + "/run"), options);
     int status = LabTest.run(log, inLab(JavaCommand.of(List.of(), demo)));
 
     assertThat(status).as(() -> LabTest.text(log)).isZero();
-    assertThat(LabTest.text(log)).contains("a (primary)", "a, b and c are off", "PROVED: none of");
+    return LabTest.text(log);
   }
 
   private static List<String> inLab(List<String> command) {

@@ -15,6 +15,7 @@ import vmft.core.VmftException;
 import vmft.demo.bank.DemoDiskCommand;
 import vmft.demo.hosts.DemoBlackoutCommand;
 import vmft.demo.hosts.DemoShopCommand;
+import vmft.demo.hosts.DemoUpdateCommand;
 import vmft.demo.hosts.TwoBackupsDemo;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.linux.DemoDebianCommand;
@@ -34,6 +35,7 @@ import vmft.protocol.Roster;
       DemoLinuxDiskCommand.class,
       DemoDebianCommand.class,
       DemoShopCommand.class,
+      DemoUpdateCommand.class,
       DemoBlackoutCommand.class,
     },
     description = {

@@ -21,8 +21,8 @@ import vmft.demo.scenario.Proof;
 import vmft.json.Json;
 
 /**
- * The clients of {@code examples/shop}: one connection through each host, with a thread that keeps
- * ordering. Each item is ordered only once. The methods are confined to one thread.
+ * The clients of {@code examples/shop}: a thread for each host keeps ordering through it. Each item
+ * is ordered only once. The methods are confined to one thread.
  */
 final class Customers implements AutoCloseable {
 
@@ -42,12 +42,26 @@ final class Customers implements AutoCloseable {
   private final AtomicLong items = new AtomicLong();
   private final List<String> broken = new ArrayList<>();
 
+  private final boolean keepsConnections;
+
+  /**
+   * @param keepsConnections otherwise each order has a connection of its own
+   */
+  Customers(boolean keepsConnections) {
+    this.keepsConnections = keepsConnections;
+  }
+
   /** Starts the client of a host, and returns when its first order is confirmed. */
   void connect(String host) throws IOException, InterruptedException {
     ShopConnection connection = open(host);
     order(connection);
     ClientThreads thread = new ClientThreads();
-    thread.start(ORDERS_PER_SECOND, () -> order(connection));
+    if (keepsConnections) {
+      thread.start(ORDERS_PER_SECOND, () -> order(connection));
+    } else {
+      connection.close();
+      thread.start(ORDERS_PER_SECOND, () -> orderOnce(host));
+    }
     clients.put(host, new Client(connection, thread));
   }
 
@@ -60,6 +74,12 @@ final class Customers implements AutoCloseable {
 
   private void order(ShopConnection connection) throws IOException {
     confirmed.add(connection.order("item-" + items.incrementAndGet()));
+  }
+
+  private void orderOnce(String host) throws IOException {
+    try (ShopConnection connection = new ShopConnection(host, HostGroup.PATIENCE)) {
+      order(connection);
+    }
   }
 
   /** Ends the client of a host. Its last order may be stored without a confirmation. */

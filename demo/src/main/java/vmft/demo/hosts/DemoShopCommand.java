@@ -1,23 +1,12 @@
 package vmft.demo.hosts;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 import vmft.cluster.HostGroup;
-import vmft.cluster.Lab;
-import vmft.cluster.Programs;
-import vmft.core.Failure;
-import vmft.core.Program;
-import vmft.core.UserFolders;
-import vmft.core.VmftException;
-import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Proof;
 import vmft.host.records.MachineRecord;
-import vmft.json.Json;
 import vmft.picture.PictureData.Check;
 
 /** {@code vmft demo shop}: the services of a Compose file survive power cuts. */
@@ -36,28 +25,12 @@ import vmft.picture.PictureData.Check;
       "  examples/shop/build-images",
       "  tools/lab up --fast ${vmft} demo shop"
     })
-public final class DemoShopCommand extends Demo {
-  private static final String NAME = "shop";
-  private static final List<String> TAGS = List.of("postgres", "python");
-
+public final class DemoShopCommand extends ShopDemo {
   /** About five seconds, in which the replicas connect to a host that has returned. */
   private static final int ORDERS_BETWEEN_CUTS = 50;
 
   /** More than the answers that can be in flight when a host fails. */
   private static final int ORDERS_DURING_OUTAGE = 10;
-
-  @Option(
-      names = "--images",
-      paramLabel = "FOLDER",
-      description =
-          "Take the images from this OCI folder; build them if they are missing (default:"
-              + " examples/shop/images).")
-  private Path images;
-
-  private final Path example =
-      Path.of(System.getenv().getOrDefault("VMFT_HOME", "."), "examples", NAME)
-          .toAbsolutePath()
-          .normalize();
 
   /**
    * The power cut of one host.
@@ -82,25 +55,12 @@ public final class DemoShopCommand extends Demo {
       implements Result {}
 
   @Override
-  protected void checkOptions() {
-    Lab.require(Program.named("--fast ./vmft demo shop"));
-    if (!Files.isDirectory(example)) {
-      throw new VmftException(
-          Failure.MISSING, example + " is missing; run this demo from a clone of vmft");
-    }
-    images = images == null ? example.resolve("images") : images.toAbsolutePath();
-  }
-
-  @Override
   protected Result run() throws IOException, InterruptedException {
-    if (!hasImages()) {
-      buildImages();
-    }
-
+    provideImages();
     try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_DISKS);
-        Customers customers = new Customers()) {
+        Customers customers = new Customers(true)) {
       hosts.startAll();
-      double secondsToStart = up(hosts);
+      double secondsToStart = start(hosts);
       for (String host : HostGroup.NAMES) {
         customers.connect(host);
       }
@@ -119,43 +79,6 @@ public final class DemoShopCommand extends Demo {
       boolean proved = screen.conclude(proof, summary(orders, cuts, blackout));
       return new Results(proved, secondsToStart, cuts, blackout, orders, proof.checks());
     }
-  }
-
-  private boolean hasImages() throws IOException {
-    Path index = images.resolve("index.json");
-    return Files.exists(index)
-        && Json.MAPPER
-            .readTree(index.toFile())
-            .findValuesAsText("org.opencontainers.image.ref.name")
-            .containsAll(TAGS);
-  }
-
-  private void buildImages() throws InterruptedException {
-    screen.line("Building the images postgres and python in " + images + " (a few minutes)");
-    List<String> command = List.of(example.resolve("build-images").toString(), images.toString());
-    try {
-      Programs.output(new ProcessBuilder(command));
-    } catch (IOException e) {
-      throw new VmftException(
-          Failure.MISSING,
-          "Cannot build the images (%s). The lab has no internet; run this outside it: %s"
-              .formatted(e.getMessage(), String.join(" ", command)),
-          e);
-    }
-  }
-
-  /** Types the one command, and returns its duration in seconds. */
-  private double up(HostGroup hosts) throws IOException, InterruptedException {
-    List<String> arguments = List.of("up", NAME, "--file", "compose.yaml", "--detach");
-    screen.heading("On host a: vmft " + String.join(" ", arguments));
-    ProcessBuilder up = hosts.command("a", arguments).directory(example.toFile());
-    up.environment().put("IMAGES", images.toString());
-    // The host's own cache is empty, and the lab cannot download Debian's packages.
-    Path cache = UserFolders.cache(System.getenv()).toAbsolutePath().getParent();
-    up.environment().put("XDG_CACHE_HOME", cache.toString());
-    long start = System.nanoTime();
-    Programs.output(up).lines().forEach(line -> screen.progress("%s", line));
-    return secondsSince(start);
   }
 
   /** Cuts the primary whenever it has not had its turn, because a takeover is the hardest case. */

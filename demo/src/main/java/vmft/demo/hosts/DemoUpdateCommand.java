@@ -1,0 +1,163 @@
+package vmft.demo.hosts;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.Writer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import vmft.cli.Ranges;
+import vmft.cluster.HostGroup;
+import vmft.cluster.Programs;
+import vmft.control.ReplicaReport;
+import vmft.demo.scenario.Proof;
+import vmft.picture.PictureData.Check;
+
+/** {@code vmft demo update}: a web application gets new versions, and no request fails. */
+@Command(
+    name = "update",
+    description = {
+      "See a web application get new versions beside its database, while no request fails. One"
+          + " version is broken, and the primary dies during another.",
+      ""
+    },
+    footer = {
+      "",
+      "Run the demo in a lab. That has no internet, so build the images first:",
+      "  examples/shop/build-images",
+      "  tools/lab up --fast ${vmft} demo update"
+    })
+public final class DemoUpdateCommand extends ShopDemo {
+  private static final int BROKEN_UPDATE = 2;
+  private static final int UPDATE_WITH_TAKEOVER = 3;
+  private static final int ORDERS_BETWEEN_UPDATES = 5;
+
+  @Option(
+      names = "--updates",
+      paramLabel = "N",
+      description = "Number of updates, 3 to 1000 (default 3).")
+  private int count = UPDATE_WITH_TAKEOVER;
+
+  /**
+   * One {@code up}.
+   *
+   * @param release the one that serves afterwards
+   * @param pauseMillis the longest wait of a client meanwhile
+   */
+  private record Update(int exitCode, String release, double seconds, double pauseMillis) {}
+
+  /** The outcome, also printed by {@code --json}. */
+  private record Results(
+      boolean verdict, List<Update> updates, int confirmedOrders, List<Check> checks)
+      implements Result {}
+
+  @Override
+  protected void checkOptions() {
+    Ranges.require("--updates", count, UPDATE_WITH_TAKEOVER, 1000);
+    super.checkOptions();
+  }
+
+  @Override
+  protected Result run() throws IOException, InterruptedException {
+    provideImages();
+    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB);
+        Customers customers = new Customers(false)) {
+      hosts.startAll();
+      var unused = start(hosts);
+      customers.connect("a");
+      customers.connect("c");
+      Process session = exec(hosts, "db", "psql", "-qAtU", "postgres").start();
+      String backend = backendOf(session);
+
+      screen.heading("Clients order through a and c, and a session with the database is open");
+      Proof proof = new Proof();
+      List<Update> updates = updateAll(hosts, customers, proof);
+      proof.check(
+          !backend.isEmpty() && backend.equals(backendOf(session)),
+          "the session with the database stayed open",
+          "its server process is " + backend);
+      customers.audit("a", proof);
+      int orders = customers.confirmedOrders();
+      double pause = updates.stream().mapToDouble(Update::pauseMillis).max().orElseThrow();
+      String claim =
+          text(
+              "none of %d requests failed in %d updates. Clients waited at most %.1f s.",
+              orders, count, pause / 1e3);
+      return new Results(screen.conclude(proof, claim), updates, orders, proof.checks());
+    }
+  }
+
+  private List<Update> updateAll(HostGroup hosts, Customers customers, Proof proof)
+      throws IOException, InterruptedException {
+    List<Update> updates = new ArrayList<>();
+    List<String> wrong = new ArrayList<>();
+    for (int number = 1; number <= count; number++) {
+      Update update = update(hosts, customers, number);
+      boolean isBroken = number == BROKEN_UPDATE;
+      if (update.exitCode != (isBroken ? 1 : 0)
+          || !update.release.equals(Integer.toString(isBroken ? number - 1 : number))) {
+        wrong.add("update %d: %s".formatted(number, update));
+      }
+      updates.add(update);
+    }
+    proof.checkNo(wrong, "each good release served, and the broken one never", "as the shop says");
+    return updates;
+  }
+
+  private Update update(HostGroup hosts, Customers customers, int number)
+      throws IOException, InterruptedException {
+    long primary = hosts.awaitProtection().holder().map(ReplicaReport::process).orElseThrow();
+    long start = System.nanoTime();
+    ProcessBuilder command = up(hosts).redirectErrorStream(true);
+    command.environment().put("SHOP_RELEASE", Integer.toString(number));
+    if (number == BROKEN_UPDATE) {
+      command.environment().put("SHOP_USER", "nobody");
+    }
+    Process up = command.start();
+    String last = "";
+    try (BufferedReader lines = up.inputReader(UTF_8)) {
+      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+        last = line;
+        if (number == UPDATE_WITH_TAKEOVER && line.contains("Updating " + NAME)) {
+          hosts.awaitStatus(it -> it.holder().filter(DemoUpdateCommand::isUpdating).isPresent());
+          ProcessHandle.of(primary).orElseThrow().destroyForcibly();
+          screen.progress("the primary is killed");
+        }
+      }
+    }
+    int exitCode = up.waitFor();
+    double seconds = secondsSince(start);
+    customers.awaitOrders(ORDERS_BETWEEN_UPDATES);
+    String release = Programs.output(exec(hosts, "web", "printenv", "RELEASE")).strip();
+    Update update = new Update(exitCode, release, seconds, customers.pauseMillis(start));
+    screen.progress(
+        "update %d takes %.1f s; clients wait at most %.2f s. %s",
+        number, seconds, update.pauseMillis / 1e3, last);
+    return update;
+  }
+
+  private static boolean isUpdating(ReplicaReport live) {
+    return live.services() != null && live.services().version().updating() != null;
+  }
+
+  private static ProcessBuilder exec(HostGroup hosts, String service, String... command) {
+    return hosts.command(
+        "b", Programs.concat(List.of("exec", NAME, "--service", service, "--"), command));
+  }
+
+  /** The process of PostgreSQL that serves a session; empty if the session has ended. */
+  private static String backendOf(Process session) {
+    try {
+      Writer input = session.outputWriter(UTF_8);
+      input.write("select pg_backend_pid();\n");
+      input.flush();
+      return Objects.requireNonNullElse(session.inputReader(UTF_8).readLine(), "");
+    } catch (IOException e) {
+      return "";
+    }
+  }
+}
