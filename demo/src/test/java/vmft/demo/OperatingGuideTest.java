@@ -103,6 +103,13 @@ class OperatingGuideTest {
     followOnHosts("interrupted.md");
   }
 
+  @Test
+  @Tag("campaign")
+  void joinsBootsRestoresAndReplaysKeepAnUpdate() throws Exception {
+    buildImage("--parts", "--package", "busybox");
+    followOnHosts("updated-copies.md");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"", "--durable"})
   @Tag("campaign")

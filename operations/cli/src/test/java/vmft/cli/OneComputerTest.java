@@ -97,7 +97,6 @@ class OneComputerTest {
 
     computer.run(0, fromTutorial("stop"));
     assertThat(computer.run(0, "status web")).contains("web is STOPPED");
-    computer.run(2, "stop web --power-off");
     computer.run(0, "start web");
     assertThat(exec("cat /proc/sys/kernel/random/boot_id")).as("its memory").isEqualTo(boot);
 

@@ -1,6 +1,5 @@
 package vmft.host.files;
 
-import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
@@ -20,6 +19,7 @@ import java.util.function.LongSupplier;
 import vmft.console.ConsoleHistory;
 import vmft.core.Checksum;
 import vmft.core.Daemon;
+import vmft.core.DurableFile;
 import vmft.trace.TraceException;
 
 /**
@@ -192,7 +192,7 @@ public record ConsoleLog(Path file) {
     private void append(ByteBuffer record) throws IOException {
       position = position < 0 ? intactPart(log.file).limit() : position;
       if (position + record.limit() > MAX_FILE_BYTES) {
-        Files.move(log.file, log.older(), REPLACE_EXISTING);
+        DurableFile.rename(log.file, log.older());
         position = 0;
       }
       try (FileChannel out = FileChannel.open(log.file, CREATE, WRITE)) {
