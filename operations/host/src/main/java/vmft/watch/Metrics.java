@@ -120,10 +120,7 @@ final class Metrics {
         "vmft_services_down",
         "Services that have failed, are unhealthy or still start; 1 if the guest is dead or silent.",
         values(machines, it -> it.servicesDown().size()));
-    addServices(
-        machines.stream()
-            .filter(it -> it.services().filter(report -> !report.isStale()).isPresent())
-            .toList());
+    addServices(machines.stream().filter(it -> it.services().isPresent()).toList());
   }
 
   private void addServices(List<MachineHistory> machines) {
