@@ -22,7 +22,7 @@ class DemoShopTest {
   @Test
   void fiftyUpdatesFailNoRequest() throws Exception {
     assertThat(run("update", "--updates", "50"))
-        .contains("the primary is killed", "requests failed in 50 updates");
+        .contains("the primary is killed", "have not grown", "requests failed in 50 updates");
   }
 
   @Test

@@ -36,6 +36,9 @@ public final class DemoUpdateCommand extends ShopDemo {
   private static final int UPDATE_WITH_TAKEOVER = 3;
   private static final int ORDERS_BETWEEN_UPDATES = 5;
 
+  /** The update after which the machine has two versions, and has warmed up. */
+  private static final int STEADY_UPDATE = 5;
+
   @Option(
       names = "--updates",
       paramLabel = "N",
@@ -49,6 +52,30 @@ public final class DemoUpdateCommand extends ShopDemo {
    * @param pauseMillis the longest wait of a client meanwhile
    */
   private record Update(int exitCode, String release, double seconds, double pauseMillis) {}
+
+  /** What the guest's kernel and programs cannot give back, and what the versions take, in kB. */
+  private record Usage(long memory, long volume) {
+    /** Allowances for what varies with the moment, such as a health check that is under way. */
+    private static final Usage NOISE = new Usage(8 << 10, 64);
+
+    private static final String SCRIPT =
+        "awk '/^(AnonPages|SUnreclaim|KernelStack|PageTables|Percpu):/ { sum += $2 } END { print"
+            + " sum }' /proc/meminfo; du -sxk /volume/versions";
+
+    static Usage of(HostGroup hosts) throws IOException, InterruptedException {
+      List<String> command = List.of("exec", NAME, "--machine", "--", "sh", "-c", SCRIPT);
+      String[] words = Programs.output(hosts.command("b", command)).split("\\s+", -1);
+      return new Usage(Long.parseLong(words[0]), Long.parseLong(words[1]));
+    }
+
+    void checkSince(Usage before, Proof proof) {
+      proof.check(
+          memory - before.memory <= NOISE.memory && volume - before.volume <= NOISE.volume,
+          "memory and the volume have not grown since update " + STEADY_UPDATE,
+          "memory %d kB, then %d; versions %d kB, then %d"
+              .formatted(before.memory, memory, before.volume, volume));
+    }
+  }
 
   /** The outcome, also printed by {@code --json}. */
   private record Results(
@@ -95,6 +122,7 @@ public final class DemoUpdateCommand extends ShopDemo {
       throws IOException, InterruptedException {
     List<Update> updates = new ArrayList<>();
     List<String> wrong = new ArrayList<>();
+    Usage steady = null;
     for (int number = 1; number <= count; number++) {
       Update update = update(hosts, customers, number);
       boolean isBroken = number == BROKEN_UPDATE;
@@ -103,6 +131,10 @@ public final class DemoUpdateCommand extends ShopDemo {
         wrong.add("update %d: %s".formatted(number, update));
       }
       updates.add(update);
+      steady = number == STEADY_UPDATE ? Usage.of(hosts) : steady;
+    }
+    if (count > STEADY_UPDATE) {
+      Usage.of(hosts).checkSince(steady, proof);
     }
     proof.checkNo(wrong, "each good release served, and the broken one never", "as the shop says");
     return updates;
