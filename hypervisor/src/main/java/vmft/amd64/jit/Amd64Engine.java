@@ -361,7 +361,7 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
   @Override
   public void importState(Amd64State state) {
     checkOpen();
-    hart.cpu().load(state.words());
+    hart.interpreter().load(state.words());
     executor.count = state.count();
     observed = false;
     death = null;

@@ -1,5 +1,6 @@
 package vmft.amd64.jit;
 
+import vmft.amd64.jit.memory.X87Loan;
 import com.github.icedland.iced.x86.Mnemonic;
 import vmft.amd64.Bits;
 import vmft.amd64.LocalApic;
@@ -79,6 +80,9 @@ final class Executor {
   private int lookedUp;
   private int codeVersion;
 
+  /** The loan that the code at the continuation may rely on. */
+  private X87Loan loan = X87Loan.NONE;
+
   Executor(
       Contexts contexts,
       Mmu mmu,
@@ -124,18 +128,30 @@ final class Executor {
       if (interprets || interpreter.isRequired() || observer.isSlow()) {
         return step();
       }
+      if (position != NONE && loan != X87Loan.NONE && !renewLoan()) {
+        position = NONE;
+      }
       cpu.setField(Cpu.LEFT, end - count + (position == NONE ? 0 : uncounted));
       cpu.setField(Cpu.PENDING, apic.pending() == LocalApic.NONE ? 0 : 1);
       cpu.setField(Cpu.OTHER_CONTEXT, cpu.has(Reg.EFER, Bits.EFER_SCE) ? contexts.otherBase() : 0);
       cpu.setField(Cpu.EXIT_ADDRESS, position == NONE ? cpu.get(Reg.RIP) : expectedInRsi());
       cpu.trimCalls();
       cache.run(cpu, position == NONE ? cache.stubs.lookup : position);
+      loan = interpreter.x87.endLoan();
       int exit = lastExit();
       count = end - cpu.field(Cpu.LEFT) + exits.uncounted(exit);
       return handle(exit, count >= end);
     } catch (Fault fault) {
       return entered(interpreter.raise(fault));
     }
+  }
+
+  private boolean renewLoan() {
+    X87Loan possible = interpreter.x87.possibleLoan();
+    if (possible.covers(loan)) {
+      interpreter.x87.beginLoan(possible);
+    }
+    return possible.covers(loan);
   }
 
   /** Where generated code has left. */
@@ -187,6 +203,7 @@ final class Executor {
       case WRITE_MISS -> miss(exit, page, Access.WRITE);
       case CLOCK -> readClock(exit);
       case INTERPRET -> interpret(exit, page);
+      case X87 -> lend(exit);
       case LINK -> link(exit, page, Entry.SAVED_FLAGS);
       case LINK_UNSAVED -> link(exit, page, Entry.UNSAVED_FLAGS);
       case LINK_BACK -> isDue ? stopAtLoop(page) : link(exit, page, Entry.SAVED_FLAGS);
@@ -308,6 +325,14 @@ final class Executor {
     count++;
     continueAt(exits.next(exit), exits.uncountedAtNext(exit));
     return Outcome.INTERPRETED;
+  }
+
+  /** Lets an instruction start over with the loan that it needs, if the guest's masks allow that. */
+  private Outcome lend(int exit) {
+    loan = X87Loan.of(exits.detail(exit));
+    return interpreter.x87.possibleLoan().covers(loan)
+        ? continueAt(exits.position(exit), exits.uncounted(exit))
+        : step();
   }
 
   /** The interpreter fills the window with what the instruction needs. */

@@ -41,6 +41,9 @@ final class Image {
   /** Small indexes for gathers. */
   static final int INDEXES = READ_ONLY + 2048;
 
+  /** Control words of x87 that mask all exceptions. Few random ones do. */
+  static final int CONTROL_WORDS = READ_ONLY + 3072;
+
   /** By an offset in the code: the offset at which the guest continues after a fault there. */
   static final int RESUMPTIONS = BASE + 24 * PAGE;
 
@@ -86,6 +89,7 @@ final class Image {
     for (int i = 0; i < 8; i++) {
       put(SAVE_AREA + 512 + i * Long.BYTES, Long.BYTES, i == 0 ? values.below(8) : 0);
       put(INDEXES + i * Long.BYTES, Long.BYTES, values.below(200) - 50);
+      put(CONTROL_WORDS + i * Short.BYTES, Short.BYTES, values.bits() | 0x3f);
     }
   }
 

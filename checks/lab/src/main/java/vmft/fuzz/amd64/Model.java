@@ -51,6 +51,11 @@ final class Model {
 
   static final int[] X87 = withFeature("FPU(287|387)?");
 
+  static final int[] MMX = withFeature("MMX");
+
+  /** Mostly arithmetic that can raise an exception, and gathers. */
+  static final int[] VECTOR = withFeature("SSE2? AVX2? FMA");
+
   /** Jumps, calls, returns and the stack. */
   static final int[] FLOW =
       IntStream.of(USER)

@@ -277,6 +277,8 @@ final class RandomCode {
       address = Image.SAVE_AREA;
     } else if (i.getMnemonic() == Mnemonic.LDMXCSR || i.getMnemonic() == Mnemonic.VLDMXCSR) {
       address = values.oneIn(4) ? address : Image.SAVE_AREA + 24;
+    } else if (i.getMnemonic() == Mnemonic.FLDCW && !values.oneIn(4)) {
+      address = Image.CONTROL_WORDS + (long) Short.BYTES * values.below(8);
     } else if (i.getMnemonic() == Mnemonic.RET && !calls.isEmpty()) {
       address = calls.peek();
     } else if (!values.oneIn(size < 16 ? 2 : 5)) {

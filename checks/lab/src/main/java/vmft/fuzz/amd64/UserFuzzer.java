@@ -170,7 +170,13 @@ public final class UserFuzzer implements Amd64Fuzzer {
       engine.clearMemory();
       engine.memory().write(0, image.ram, 0, Image.BYTES);
       engine.importState(start);
-      int[] favourites = values.oneIn(5) ? Model.X87 : Model.INTEGER;
+      int[] favourites =
+          switch (values.below(8)) {
+            case 0, 1 -> Model.X87;
+            case 2 -> Model.MMX;
+            case 3 -> Model.VECTOR;
+            default -> Model.INTEGER;
+          };
       for (int drawn = 0; drawn < DRAWS && engine.count() < MAX_INSTRUCTIONS; ) {
         long pc = engine.exportState().pc();
         if (!isCode(pc) && !starts.get((int) (pc & Image.CODE_BYTES - 1))) {

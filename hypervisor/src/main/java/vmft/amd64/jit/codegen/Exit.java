@@ -1,5 +1,6 @@
 package vmft.amd64.jit.codegen;
 
+import vmft.amd64.jit.memory.X87Loan;
 /** The reasons for which generated code returns to Java. */
 public enum Exit {
   /** The jump cache lacks the target in {@link Cpu#EXIT_ADDRESS}. */
@@ -20,6 +21,9 @@ public enum Exit {
   CLOCK,
   /** The interpreter has to execute the instruction. */
   INTERPRET,
+
+  /** The instruction needs a larger {@link X87Loan}, whose ordinal is the exit's detail. */
+  X87,
 
   /** A jump in its page has no target yet; it arrives with saved flags. */
   LINK,

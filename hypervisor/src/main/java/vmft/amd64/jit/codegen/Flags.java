@@ -94,6 +94,11 @@ final class Flags {
     x.bytes(0x9f, 0x88, 0x65, Context.FLAGS); // lahf; mov [rbp+FLAGS],ah
   }
 
+  /** Copies ah, as {@code lahf} has set it, to the context, and clears OF there. */
+  static void storeWithoutOverflow(X86Assembler x) {
+    x.bytes(0x88, 0x65, Context.FLAGS, 0xc6, 0x45, Context.OVERFLOW, 0);
+  }
+
   /** The inverse of {@link #store}. */
   static void load(X86Assembler x) {
     x.bytes(0x80, 0x7d, Context.OVERFLOW, 0x81); // cmp byte [rbp+OVERFLOW],-127 overflows for 1

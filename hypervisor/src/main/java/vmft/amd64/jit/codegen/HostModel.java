@@ -10,12 +10,15 @@ public enum HostModel {
   CONTRARY,
 
   /** Also inverts AF after logic instructions, although the engine relies on hosts to clear it. */
-  FAULTY;
+  FAULTY,
+
+  /** Clears C1 after {@code fcomi}, as Intel's manual says and no processor that we know does. */
+  FAULTY_X87;
 
   /** The flags to invert after an instruction, unless it {@link Op#shiftsByCl}. */
   int inverted(Op op) {
     return switch (this) {
-      case REAL -> 0;
+      case REAL, FAULTY_X87 -> 0;
       case CONTRARY -> op.flagsUndefined(0);
       case FAULTY ->
           op.flagsUndefined(0)

@@ -85,7 +85,7 @@ final class MemoryCode {
         && isWithin(op.instruction.getMemoryDisplacement64(), NEAR);
   }
 
-  private static boolean isSegmented(Op op) {
+  static boolean isSegmented(Op op) {
     int segment = op.instruction.getSegmentPrefix();
     return segment == Register.FS || segment == Register.GS;
   }

@@ -46,8 +46,6 @@ import vmft.engine.jit.platform.X86Assembler;
 /** The code that all blocks share: the ways in from Java and back. Fields are its positions. */
 public final class Stubs {
   private static final int[] CALLEE_SAVED = {RBX, RBP, R12, R13, R14, R15};
-  private static final int YMM_BYTES = 32;
-  private static final int MXCSR_FLAGS = 0x3f;
 
   /** Takes the {@link Cpu} and the code to run, as {@link NativeCall} passes them. */
   public final int enter;
@@ -99,6 +97,8 @@ public final class Stubs {
 
   final int unknownReturn;
   final StringStubs strings;
+  final X87Stubs x87;
+  final VectorStubs vectors;
   final SystemCallStubs systemCalls;
 
   /** The first position after the stubs. */
@@ -137,6 +137,8 @@ public final class Stubs {
     lookup = x.position();
     e.jumpToTarget(false);
     strings = new StringStubs(e);
+    x87 = new X87Stubs(x);
+    vectors = new VectorStubs(e);
     systemCalls = new SystemCallStubs(e, this);
     end = x.position();
     x.flush();
@@ -250,7 +252,8 @@ public final class Stubs {
     x.memory(MOV, RSP, RSI, Cpu.CALLS);
     x.memory(MOV, Emitter.LEFT, RSI, Cpu.LEFT);
     if (withVectors) {
-      loadMxcsr();
+      VectorStubs.loadMxcsr(x);
+      X87Stubs.moveUnit(x, RSI, true);
       loadVectors();
     }
     copy(RBP, Context.FS_BASE, RSI, Cpu.offsetOf(Reg.FS_BASE), RAX);
@@ -275,18 +278,6 @@ public final class Stubs {
     return start;
   }
 
-  /** The host always masks all exceptions. Loading MXCSR is slow, and seldom needed. */
-  private void loadMxcsr() {
-    x.storeMxcsr(RBP, Context.HOST_MXCSR);
-    x.memory(MOVZX_WORD, false, RAX, RSI, Cpu.offsetOf(Reg.MXCSR));
-    x.immediate(OR_I, false, RAX, Bits.MXCSR_MASKS);
-    x.memory(CMP, false, RAX, RBP, Context.HOST_MXCSR);
-    int same = x.jumpIf(EQUAL);
-    x.memory(STORE, false, RAX, RBP, Context.TEMPORARY);
-    x.loadMxcsr(RBP, Context.TEMPORARY);
-    x.bind(same);
-  }
-
   /** SSE is slow while the upper halves are in use, so they are loaded only if one is not 0. */
   private void loadVectors() {
     ICRegister xmm0 = new ICRegister(Register.XMM0);
@@ -295,7 +286,7 @@ public final class Stubs {
     for (int i = 0; i < 16; i++) {
       e.encode(
           Instruction.create(
-              Code.VEX_VPOR_XMM_XMM_XMMM128, xmm0, xmm0, vector(RSI, i, YMM_BYTES / 2)));
+              Code.VEX_VPOR_XMM_XMM_XMMM128, xmm0, xmm0, vector(RSI, i, VectorStubs.YMM_BYTES / 2)));
     }
     e.encode(Instruction.create(Code.VEX_VPTEST_XMM_XMMM128, xmm0, xmm0));
     int narrow = x.jumpIf(EQUAL);
@@ -316,7 +307,7 @@ public final class Stubs {
 
   private static MemoryOperand vector(int cpu, int number, int offset) {
     return new MemoryOperand(
-        new ICRegister(Register.RAX + cpu), Cpu.VECTORS + (long) number * YMM_BYTES + offset);
+        new ICRegister(Register.RAX + cpu), Cpu.VECTORS + (long) number * VectorStubs.YMM_BYTES + offset);
   }
 
   private int writeExit(boolean withVectors) {
@@ -338,6 +329,8 @@ public final class Stubs {
     x.memory(STORE, RSI, RAX, Cpu.offsetOf(Reg.RFLAGS));
     if (withVectors) {
       storeVectors();
+      VectorStubs.storeMxcsr(x);
+      X87Stubs.moveUnit(x, RAX, false);
     }
     x.bytes(0x0f, 0xae, 0xf8); // sfence: other threads read what non-temporal stores have written
     x.memory(MOV, RSP, RBP, Context.HOST_STACK);
@@ -372,16 +365,5 @@ public final class Stubs {
               Code.VEX_VMOVDQU_YMMM256_YMM, vector(RAX, i, 0), new ICRegister(Register.YMM0 + i)));
     }
     e.encode(Instruction.create(Code.VEX_VZEROUPPER));
-    x.storeMxcsr(RBP, Context.TEMPORARY);
-    x.memory(MOV, false, RSI, RBP, Context.TEMPORARY);
-    x.move(RCX, RSI);
-    x.immediate(AND_I, RCX, MXCSR_FLAGS);
-    x.memory(OR, RCX, RAX, Cpu.offsetOf(Reg.MXCSR));
-    x.memory(STORE, RCX, RAX, Cpu.offsetOf(Reg.MXCSR));
-    x.memory(XOR, false, RSI, RBP, Context.HOST_MXCSR);
-    x.immediate(AND_I, false, RSI, ~MXCSR_FLAGS);
-    int same = x.jumpIf(EQUAL);
-    x.loadMxcsr(RBP, Context.HOST_MXCSR);
-    x.bind(same);
   }
 }

@@ -1,5 +1,7 @@
 package vmft.amd64.jit.codegen;
 
+import vmft.engine.jit.platform.X86Assembler;
+import vmft.amd64.jit.memory.X87Loan;
 import static vmft.engine.jit.platform.X86Assembler.MOV;
 import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.RAX;
@@ -37,6 +39,8 @@ final class Translator {
   private final HostCode host;
   private final BasicCode basic;
   private final JumpCode jumps;
+  private final X87Code x87;
+  private final VectorCode vectors;
   private final OpDecoder decoder;
   private final Observer observer;
   private final HostModel model;
@@ -63,6 +67,8 @@ final class Translator {
     host = new HostCode(block);
     basic = new BasicCode(block, memory);
     jumps = new JumpCode(block, memory);
+    x87 = new X87Code(block, memory, host);
+    vectors = new VectorCode(block, memory, host);
   }
 
   /**
@@ -151,8 +157,14 @@ final class Translator {
 
   private boolean runsOnHost(Op op, int offset) {
     return (op.kind == Kind.INTEGER
-            || op.kind == Kind.VECTOR && (block.page.mode & Context.CAREFUL) == 0)
+            || op.kind == Kind.VECTOR
+                && !hasMode(Context.CAREFUL)
+                && !(hasMode(Context.UNMASKED) && VectorCode.dependsOnMasks(op)))
         && isTranslated(op, offset);
+  }
+
+  private boolean hasMode(int mode) {
+    return (block.page.mode & mode) != 0;
   }
 
   private boolean isTranslated(Op op, int offset) {
@@ -193,6 +205,7 @@ final class Translator {
     int first = block.x.position();
     block.flags = new Flags(block.e, model, saved);
     memory.lookedUp = 0;
+    x87.forgetLoan();
     block.e.forgetRax();
     block.uncounted = 0;
     block.offset = start;
@@ -257,14 +270,21 @@ final class Translator {
     Op op = ops.get(index);
     boolean isTranslated = isTranslated(op, block.offset);
     block.usesWindow = rest == null && usesWindow(op, block.offset);
-    if (isTranslated && JumpCode.handles(op, (block.page.mode & Context.USER) != 0)) {
+    if (isTranslated && JumpCode.handles(op, hasMode(Context.USER))) {
       jumps.write(op);
+      x87.forgetLoan();
       memory.changed(op.instruction.isJccShortOrNear() ? 0 : -1);
       return;
     }
     int firstExit = block.exits.size();
+    boolean hasUnits = isTranslated && !hasMode(Context.CAREFUL);
     if (runsOnHost(op, block.offset)) {
       writeForHost(op, index);
+    } else if (hasUnits && X87Code.handles(op)) {
+      x87.write(op, liveBefore[index + 1]);
+      plantFault(op);
+    } else if (hasUnits && VectorCode.handles(op)) {
+      vectors.write(op);
     } else if (block.usesWindow && isInRun(index, block.offset)) {
       basic.saveOrRestore(op, !isInRun(index + 1, block.offset + op.length));
     } else if (isTranslated && op.kind == Kind.NOTHING) {
@@ -273,12 +293,19 @@ final class Translator {
       if (!isTranslated || !basic.write(op, pauses)) {
         block.interpret();
       }
+      x87.forgetLoan();
       memory.changed(isTranslated && BasicCode.isSimple(op) ? 0 : -1);
     }
     block.uncounted++;
     // Java has no way into a loop but its head, and restores neither rax nor a part of rsp.
     if (!endsBlock(op) && block.loop == null && block.stackDebt == 0 && !block.e.remembersRax()) {
       block.exits.continueAt(firstExit, block.x.position(), block.uncounted, memory.lookedUp);
+    }
+  }
+
+  private void plantFault(Op op) {
+    if (model == HostModel.FAULTY_X87 && op.mnemonic == Mnemonic.FCOMI) {
+      block.x.bytes(0xd9, 0xf7, 0xd9, 0xf6); // fincstp; fdecstp
     }
   }
 
@@ -297,8 +324,9 @@ final class Translator {
       block.flags.after(op);
       return;
     }
-    if (!block.usesWindow && (block.page.mode & Context.USER) == 0 && MemoryCode.storesWord(op)) {
+    if (!block.usesWindow && !hasMode(Context.USER) && MemoryCode.storesWord(op)) {
       memory.storeWord(op);
+      x87.forgetLoan();
       return;
     }
     Address address = Address.IN_RSI;
@@ -338,16 +366,15 @@ final class Translator {
     block.e.useRegisters(null, 0);
     memory.keepBitInOperand(op);
     block.x.memory(STORE, RAX, RBP, Context.TEMPORARY);
+    if (op.kind == Kind.X87) { // the interpreter always has this loan, but the verifier asks for it
+      X87Code.compareLoan(block.x, X87Loan.ARITHMETIC);
+      block.x.jumpIf(X86Assembler.BELOW, block.stubs.leave);
+    }
     flags.before(op, Bits.STATUS);
     flags.require(Bits.STATUS);
     block.x.memory(MOV, RAX, RBP, Context.TEMPORARY);
-    if (op.kind == Kind.X87) {
-      block.x.memory(0xdd, false, 4, RBP, Context.X87_IMAGE); // frstor
-    }
     host.write(op, new Address(RBP, Context.OPERAND));
-    if (op.kind == Kind.X87) {
-      block.x.memory(0xdd, false, 6, RBP, Context.X87_IMAGE); // fnsave, which also resets the unit
-    }
+    plantFault(op);
     flags.after(op);
     Flags.store(block.x);
     block.x.jump(op.kind == Kind.INTEGER ? block.stubs.leaveLight : block.stubs.leave);

@@ -29,6 +29,17 @@ final class DebugRegisters implements Mmu.Listener {
     return cpu.has(Reg.DR7, 0xff);
   }
 
+  /** Whether an enabled register is a breakpoint, which only the interpreter can notice. */
+  boolean breakOnFetch() {
+    long control = cpu.get(Reg.DR7);
+    for (int i = 0; i < 4 && areEnabled(); i++) {
+      if ((control >> 2 * i & 3) != 0 && (control >> 16 + 4 * i & 3) == ON_FETCH) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   @Override
   public void accessed(long address, int length, Access type) {
     long control = cpu.get(Reg.DR7);

@@ -1,5 +1,8 @@
 package vmft.amd64.jit.isa;
 
+import com.github.icedland.iced.x86.Mnemonic;
+import java.util.regex.Pattern;
+import java.lang.reflect.Field;
 import static com.github.icedland.iced.x86.Mnemonic.*;
 
 import com.github.icedland.iced.x86.Code;
@@ -26,7 +29,7 @@ public final class InstructionSet {
     INTEGER,
     /** The host, with SSE or AVX. */
     VECTOR,
-    /** The host, with the state of x87 or MMX, and only for the interpreter. */
+    /** The host, with the state of x87 or MMX. */
     X87,
     /** Java. Generated code has its own versions of the frequent ones. */
     INTERPRETED
@@ -248,7 +251,30 @@ public final class InstructionSet {
   /** By iced's code; null until it is first needed. Threads would all store the same. */
   private static final Kind[] KINDS = new Kind[1 << 13];
 
+  /** The mnemonics for {@link #isArithmetic}. Few guests need them, so they are found late. */
+  private static final class Arithmetic {
+    private static final Pattern NAMES =
+        Pattern.compile(
+            "V?(H?ADD|H?SUB|ADDSUB|MUL|DIV|SQRT|MIN|MAX|CMP|U?COMI|ROUND|DP)[PS][SD]|V?CVT.*|VFN?M.*");
+
+    static final BitSet ALL = new BitSet();
+
+    static {
+      for (Field field : Mnemonic.class.getFields()) {
+        try {
+          ALL.set(field.getInt(null), NAMES.matcher(field.getName()).matches());
+        } catch (IllegalAccessException e) {
+          throw new IllegalStateException(e);
+        }
+      }
+    }
+  }
+
   private InstructionSet() {}
+
+  static boolean isArithmetic(int mnemonic) {
+    return Arithmetic.ALL.get(mnemonic);
+  }
 
   private static BitSet setOf(int... members) {
     BitSet set = new BitSet();

@@ -19,7 +19,7 @@ public final class Interpreter {
   private final Transfers transfers;
   private final DataPath path;
   private final Vectors vectors;
-  private final X87 x87;
+  public final X87 x87;
   private final SaveArea saveArea;
   private final Strings strings;
   private final BasicInstructions basic;
@@ -36,7 +36,7 @@ public final class Interpreter {
     transfers = new Transfers(operands, segments);
     path = new DataPath(operands, host);
     vectors = new Vectors(operands, path);
-    x87 = new X87(operands, path, vectors, host);
+    x87 = new X87(operands, path, vectors);
     saveArea = new SaveArea(operands);
     strings = new Strings(operands, ports);
     basic = new BasicInstructions(operands, segments, transfers);
@@ -44,12 +44,18 @@ public final class Interpreter {
     debug = new DebugRegisters(cpu);
   }
 
+  /** Gives the hart other registers, in the form that a processor would show. */
+  public void load(long[] words) {
+    cpu.load(words);
+    X87.normalize(cpu);
+  }
+
   /** Whether the hart is in a state that generated code does not handle. */
   public boolean isRequired() {
     int ring = cpu.ring();
     return cpu.has(Reg.RFLAGS, Bits.TF | Bits.RF)
         || (cpu.get(Reg.SHADOW) | cpu.get(Reg.DELAYED_TRAP)) != 0
-        || debug.areEnabled()
+        || debug.breakOnFetch()
         || ring == 1
         || ring == 2
         || operands.checksAlignment();
@@ -117,6 +123,8 @@ public final class Interpreter {
       cpu.replace(Reg.RFLAGS, Bits.RF, 0); // it would only cost a step
     } else if (operands.next == pc && op.instruction.isStringInstruction()) {
       cpu.replace(Reg.RFLAGS, Bits.RF, -1); // a breakpoint applies to the first part only
+    } else if (op.mnemonic == Mnemonic.MOV && cpu.get(Reg.SHADOW) != 0) {
+      cpu.replace(Reg.RFLAGS, Bits.RF, -1); // nor to the instruction after mov ss
     }
     return trapAfter(op, steps);
   }

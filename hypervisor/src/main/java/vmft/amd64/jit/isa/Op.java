@@ -1,5 +1,7 @@
 package vmft.amd64.jit.isa;
 
+import com.github.icedland.iced.x86.EncodingKind;
+import com.github.icedland.iced.x86.CpuidFeature;
 import com.github.icedland.iced.x86.Code;
 import com.github.icedland.iced.x86.FlowControl;
 import com.github.icedland.iced.x86.Instruction;
@@ -194,6 +196,36 @@ public final class Op {
           true;
       default -> false;
     };
+  }
+
+  /** Whether an instruction of {@link Kind#X87} belongs to MMX. */
+  public boolean isMmx() {
+    int feature = instruction.getCpuidFeatures()[0];
+    return feature != CpuidFeature.FPU && feature != CpuidFeature.FPU387;
+  }
+
+  /** Whether Java replaces the host's result; see {@link Transcendental}. */
+  public boolean isTranscendental() {
+    return Transcendental.isOne(mnemonic);
+  }
+
+  /** Whether it computes with floating-point numbers of SSE or AVX, and so sets flags in MXCSR. */
+  public boolean isArithmetic() {
+    return InstructionSet.isArithmetic(mnemonic);
+  }
+
+  public boolean gathers() {
+    return instruction.isVsib() && instruction.getEncoding() == EncodingKind.VEX;
+  }
+
+  /** The number of elements that a gather loads. */
+  public int gathered() {
+    return Math.min(sizeOf(0) / size, Register.getSize(instruction.getMemoryIndex()) / indexSize());
+  }
+
+  /** The size in bytes of each index of a gather. */
+  public int indexSize() {
+    return instruction.isVsib64() ? Long.BYTES : Integer.BYTES;
   }
 
   /** Whether a run can stop after it, wherever it leads. */

@@ -1,5 +1,6 @@
 package vmft.amd64.jit.isa;
 
+import vmft.amd64.PageEntry;
 import com.github.icedland.iced.x86.Mnemonic;
 import vmft.amd64.Bits;
 import vmft.amd64.Reg;
@@ -110,6 +111,7 @@ final class Segments {
       Fault.require(descriptor.isPresent(), Fault.NOT_PRESENT, selector & ~3);
       base =
           descriptor.base() | mmu.readSystem(addressOf(selector) + Long.BYTES, Integer.BYTES) << 32;
+      require(PageEntry.isCanonical(base), selector);
       limit = descriptor.limit();
       if (segment == Reg.TR) {
         mmu.writeSystem(addressOf(selector) + 5, 1, descriptor.bits() >> 40 | Descriptor.BUSY);

@@ -15,7 +15,14 @@ final class SystemRegisters {
   private static final long CR0_REQUIRED = Bits.CR0_PE | Bits.CR0_PG;
   private static final long CR4_WRITABLE = 0x15_07fc;
   private static final long DR6_WRITABLE = 0xe00f;
-  private static final long DR7_WRITABLE = 0xffff_03ffL;
+  private static final long DR7_WRITABLE = 0xffff_23ffL;
+
+  /** DR7.GD makes each access to a debug register fault. DR6.BD, the same bit, reports that. */
+  private static final long GENERAL_DETECT = 1 << 13;
+
+  /** CR4.DE, with which DR4 and DR5 are no other names for DR6 and DR7. */
+  private static final long DEBUG_EXTENSIONS = 1 << 3;
+
 
   private static final int TSC = 0x10;
   private static final int PLATFORM_ID = 0x17;
@@ -49,8 +56,15 @@ final class SystemRegisters {
     return clock.getAsLong() * LocalApic.CYCLES_PER_TICK + cpu.get(Reg.TSC_ADJUST);
   }
 
-  /** A control or debug register, by iced's name. */
-  private static Reg named(int register) {
+  /** A control or debug register that an instruction accesses, by iced's name. */
+  private Reg named(int register) {
+    Fault.requireDefined(
+        register != Register.DR4 && register != Register.DR5 || !cpu.has(Reg.CR4, DEBUG_EXTENSIONS));
+    if (Register.isDR(register) && cpu.has(Reg.DR7, GENERAL_DETECT)) {
+      cpu.replace(Reg.DR7, GENERAL_DETECT, 0);
+      cpu.replace(Reg.DR6, GENERAL_DETECT | 0xf, GENERAL_DETECT);
+      throw new Fault(Fault.DEBUG);
+    }
     return switch (register) {
       case Register.CR0 -> Reg.CR0;
       case Register.CR2 -> Reg.CR2;

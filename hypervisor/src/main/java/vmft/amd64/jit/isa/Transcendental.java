@@ -21,7 +21,6 @@ record Transcendental(List<Real> results) {
   private static final int BIAS = 16_383;
   private static final int MAX_EXPONENT = 0x7fff;
   private static final int OVERFLOW = 8;
-  private static final int UNDERFLOW = 0x10;
   private static final int INEXACT = 0x20;
   private static final int ROUNDING_SHIFT = 10;
   private static final int NEAREST = 0;
@@ -41,11 +40,18 @@ record Transcendental(List<Real> results) {
   private static final Real LN2 =
       new Real(new BigInteger("b17217f7d1cf79abc9e3b39803f2f6af", 16), -128);
 
+  static boolean isOne(int mnemonic) {
+    return switch (mnemonic) {
+      case FYL2X, FYL2XP1, FPATAN, FPTAN, FSINCOS, F2XM1, FSIN, FCOS -> true;
+      default -> false;
+    };
+  }
+
   /** Empty for other instructions, and for operands whose results the manuals define. */
   static Optional<Transcendental> of(int mnemonic, Cpu cpu) {
     boolean isBinary = mnemonic == FYL2X || mnemonic == FYL2XP1 || mnemonic == FPATAN;
     boolean pushes = mnemonic == FPTAN || mnemonic == FSINCOS;
-    if (!isBinary && !pushes && mnemonic != F2XM1 && mnemonic != FSIN && mnemonic != FCOS) {
+    if (!isOne(mnemonic)) {
       return Optional.empty();
     }
     Real x = ordinary(cpu, 0);
@@ -178,7 +184,7 @@ record Transcendental(List<Real> results) {
   /** Stores a result in a register. Returns its bits for the status word. */
   private static int round(Real value, Cpu cpu, int register) {
     int natural = value.magnitude() - 1 + BIAS;
-    int beyond = natural < 1 ? UNDERFLOW : natural >= MAX_EXPONENT ? OVERFLOW : 0;
+    int beyond = natural < 1 ? X87.UNDERFLOW : natural >= MAX_EXPONENT ? OVERFLOW : 0;
     if ((beyond & ~cpu.get(Reg.FCW)) != 0) {
       return beyond | round(value.timesTwoTo(beyond == OVERFLOW ? -WRAP : WRAP), cpu, register);
     }
@@ -198,7 +204,7 @@ record Transcendental(List<Real> results) {
     int carry = Math.max(0, rounded.bitLength() - Long.SIZE);
     long significand = rounded.shiftRight(carry).longValue();
     exponent = significand < 0 ? exponent + carry : 0;
-    int flags = exponent == 0 ? UNDERFLOW : 0;
+    int flags = exponent == 0 ? X87.UNDERFLOW : 0;
     if (exponent >= MAX_EXPONENT) {
       up = mode == NEAREST || roundsAway;
       significand = up ? Long.MIN_VALUE : -1;

@@ -154,12 +154,11 @@ final class Vectors {
   /** After a fault, the elements before it are loaded, and their part of the mask is clear. */
   private void gather(Op op) {
     int indexes = op.instruction.getMemoryIndex();
-    int indexSize = op.instruction.isVsib64() ? Long.BYTES : Integer.BYTES;
-    int number = Math.min(op.sizeOf(0) / op.size, Register.getSize(indexes) / indexSize);
+    int number = op.gathered();
     int mask = offsetOf(op, 2);
     for (int i = 0; i < number; i++) {
       if (element(mask, i, op.size) < 0) {
-        long address = operands.offset(op, element(offsetOf(indexes), i, indexSize), 0);
+        long address = operands.offset(op, element(offsetOf(indexes), i, op.indexSize()), 0);
         setElement(
             offsetOf(op, 0), i, op.size, operands.mmu.read(operands.linear(op, address), op.size));
       }

@@ -1,10 +1,11 @@
 package vmft.amd64.jit.isa;
 
+import static com.github.icedland.iced.x86.Mnemonic.FSCALE;
+import vmft.amd64.jit.memory.X87Loan;
 import static com.github.icedland.iced.x86.Mnemonic.*;
 import static com.github.icedland.iced.x86.Mnemonic.CVTPI2PD;
 import static com.github.icedland.iced.x86.Mnemonic.CVTPI2PS;
 
-import com.github.icedland.iced.x86.CpuidFeature;
 import com.github.icedland.iced.x86.Register;
 import com.github.icedland.iced.x86.RflagsBits;
 import java.nio.ByteBuffer;
@@ -13,7 +14,6 @@ import java.util.Optional;
 import vmft.amd64.Amd64State;
 import vmft.amd64.Bits;
 import vmft.amd64.Reg;
-import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.Cpu;
 import vmft.amd64.jit.memory.Fault;
 
@@ -22,23 +22,28 @@ import vmft.amd64.jit.memory.Fault;
  * an instruction leaves undefined keep their value. The addresses of the last instruction and
  * operand are always 0.
  */
-final class X87 {
+public final class X87 {
   // Bits of the status word
   static final int INVALID = 1;
   static final int DENORMAL = 2;
-  static final int EXCEPTIONS = 0x3f;
+  static final int UNDERFLOW = 0x10;
+  public static final int EXCEPTIONS = 0x3f;
   static final int C1 = 1 << 9;
-  static final int C2 = 1 << 10;
+  public static final int C2 = 1 << 10;
   private static final int C0 = 1 << 8;
   private static final int C3 = 1 << 14;
+
+  /** The condition codes that comparisons define; see {@link Cpu#X87_CODES}. */
+  public static final int CODES = C0 | C2 | C3;
+
   private static final int ERROR_SUMMARY = 0x8080;
   private static final int TOP_SHIFT = 11;
 
   /** Invalid operation, denormal operand, division by zero, overflow and underflow. */
   private static final int PREVENT_A_STORE = 0x1f;
 
-  private static final int CONTROL_BITS = 0x1f3f;
-  private static final int CONTROL_SET = 0x40;
+  public static final int CONTROL_BITS = 0x1f3f;
+  public static final int CONTROL_SET = 0x40;
   private static final int REGISTERS = 8;
   private static final int REGISTER_BYTES = 10;
   private static final int ENVIRONMENT_FIELDS = 7;
@@ -46,21 +51,57 @@ final class X87 {
   private static final int EMPTY_TAG = 3;
 
   /** Each part of a remainder removes at least 32 of 32,768 binary digits. */
-  private static final int MAX_REMAINDER_PARTS = 1100;
+  public static final int MAX_REMAINDER_PARTS = 1100;
 
   private final Operands operands;
   private final Cpu cpu;
   private final DataPath path;
   private final Vectors vectors;
-  private final Host host;
 
-  X87(Operands operands, DataPath path, Vectors vectors, Host host) {
+  /** A view of {@link Cpu#X87_IMAGE}. */
+  private final ByteBuffer loanImage;
+
+  X87(Operands operands, DataPath path, Vectors vectors) {
     this.operands = operands;
     this.cpu = operands.cpu;
     this.path = path;
     this.vectors = vectors;
-    this.host = host;
+    loanImage = cpu.bytes.slice(Cpu.X87_IMAGE, IMAGE_BYTES);
   }
+
+  // Loans of the host's unit
+
+  /** The largest loan that the hart's state allows. */
+  public X87Loan possibleLoan() {
+    if (unmasked() != 0) {
+      return X87Loan.NONE;
+    }
+    return (~cpu.get(Reg.FCW) & EXCEPTIONS) == 0 ? X87Loan.ARITHMETIC : X87Loan.HARMLESS;
+  }
+
+  /** Lets the next entry into generated code load the hart's registers into the host's unit. */
+  public void beginLoan(X87Loan loan) {
+    save(loanImage.clear(), Integer.BYTES, true);
+    cpu.setField(Cpu.X87_CODES, cpu.get(Reg.FSW));
+    cpu.setField(Cpu.X87_LOAN, loan.ordinal());
+  }
+
+  /** Takes the registers back after generated code has returned. Returns the loan that has ended. */
+  public X87Loan endLoan() {
+    X87Loan loan = X87Loan.of(cpu.field(Cpu.X87_LOAN));
+    if (loan != X87Loan.NONE) {
+      takeBack();
+      cpu.replace(Reg.FSW, CODES, cpu.field(Cpu.X87_CODES));
+    }
+    return loan;
+  }
+
+  private void takeBack() {
+    load(loanImage, Integer.BYTES, true);
+    cpu.setField(Cpu.X87_LOAN, X87Loan.NONE.ordinal());
+  }
+
+  // Instructions
 
   /** The exceptions that have occurred, and that the guest has not masked. */
   private int unmasked() {
@@ -88,19 +129,29 @@ final class X87 {
     if (op.memory != Op.NONE && (op.mnemonic == CVTPI2PS || op.mnemonic == CVTPI2PD)) {
       // These forms do not use the unit, so the host gets a blank one.
       path.requireVectors(op);
-      host.buffers().put(Context.X87_IMAGE, new byte[IMAGE_BYTES]);
-      path.execute(op);
+      path.load(op);
+      loanImage.put(0, new byte[IMAGE_BYTES]);
+      cpu.setField(Cpu.X87_LOAN, X87Loan.ARITHMETIC.ordinal());
+      try {
+        path.compute(op);
+      } finally {
+        cpu.setField(Cpu.X87_LOAN, X87Loan.NONE.ordinal());
+      }
       return;
     }
-    int feature = op.instruction.getCpuidFeatures()[0];
-    boolean isMmx = feature != CpuidFeature.FPU && feature != CpuidFeature.FPU387;
-    Fault.requireDefined(!isMmx || !cpu.has(Reg.CR0, Bits.CR0_EM));
+    Fault.requireDefined(!op.isMmx() || !cpu.has(Reg.CR0, Bits.CR0_EM));
     requireUnit();
     requireNoException();
     long address = path.load(op);
     long before = cpu.get(Reg.FSW);
     Optional<Transcendental> exact = Transcendental.of(op.mnemonic, cpu);
-    runOnHost(op);
+    long control = cpu.get(Reg.FCW);
+    cpu.set(Reg.FCW, passesDenormal(op) ? control | UNDERFLOW : control);
+    try {
+      runOnHost(op);
+    } finally {
+      cpu.set(Reg.FCW, control);
+    }
     for (int i = 0; i < MAX_REMAINDER_PARTS && isUnfinishedRemainder(op); i++) {
       runOnHost(op); // processors take parts of different sizes
     }
@@ -120,6 +171,20 @@ final class X87 {
     }
   }
 
+  /**
+   * Whether st1 makes the instruction return st0 as it is: a scale by 0, or a remainder by infinity.
+   * If st0 is denormal, only AMD's processors then raise an unmasked underflow (observed on Zen).
+   */
+  private boolean passesDenormal(Op op) {
+    long significand = cpu.word(Amd64State.X87 + 2);
+    long exponent = cpu.word(Amd64State.X87 + 3) & 0x7fff;
+    return switch (op.mnemonic) {
+      case FSCALE -> exponent == 0 && significand == 0;
+      case FPREM, FPREM1 -> exponent == 0x7fff && significand == Long.MIN_VALUE;
+      default -> false;
+    };
+  }
+
   private boolean isUnfinishedRemainder(Op op) {
     return (op.mnemonic == FPREM || op.mnemonic == FPREM1)
         && cpu.has(Reg.FSW, C2)
@@ -127,10 +192,14 @@ final class X87 {
   }
 
   private void runOnHost(Op op) {
-    normalize(cpu);
-    save(host.buffers().slice(Context.X87_IMAGE, IMAGE_BYTES), Integer.BYTES, true);
-    path.compute(op);
-    load(host.buffers().slice(Context.X87_IMAGE, IMAGE_BYTES), Integer.BYTES, true);
+    beginLoan(X87Loan.ARITHMETIC); // an exception stays pending, because the exit does not wait
+    try {
+      path.compute(op);
+    } catch (Fault fault) { // of a conversion to or from SSE, which leaves the registers alone
+      cpu.setField(Cpu.X87_LOAN, X87Loan.NONE.ordinal());
+      throw fault;
+    }
+    takeBack();
   }
 
   /** Executes a control instruction. Returns false for other instructions. */
@@ -177,9 +246,12 @@ final class X87 {
 
   /** The hart has its registers in the order of the stack, so they move when the top does. */
   private void setStatusWord(long value) {
-    long[] old = cpu.export();
     int oldTop = top();
     cpu.set(Reg.FSW, value);
+    if (top() == oldTop) {
+      return;
+    }
+    long[] old = cpu.export();
     for (int i = 0; i < 2 * REGISTERS; i++) {
       cpu.setWord(
           Amd64State.X87 + i, old[Amd64State.X87 + (i + 2 * (top() - oldTop) & 2 * REGISTERS - 1)]);

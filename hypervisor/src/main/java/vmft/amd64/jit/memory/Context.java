@@ -22,8 +22,11 @@ public final class Context {
   // Modes, which are bits. A page has other code for each combination.
   public static final int USER = 1;
 
-  /** Vector instructions may raise exceptions, so the interpreter has to execute them. */
+  /** The kernel has disabled x87, SSE or AVX, so the interpreter executes all of those. */
   public static final int CAREFUL = 2;
+
+  /** The guest has unmasked an exception in MXCSR, so code checks for it after arithmetic. */
+  public static final int UNMASKED = 8;
 
   /** Only of code: it reaches memory through {@link Regions}. */
   public static final int WINDOWS = 4;
@@ -68,8 +71,8 @@ public final class Context {
   /** The memory operand of an instruction that the host executes for the interpreter. */
   public static final int OPERAND = 128;
 
-  /** The state of x87 for such an instruction, as {@code fnsave} writes it. */
-  public static final int X87_IMAGE = 256;
+  /** Copies of a gather's three registers, of 32 bytes each: target, indexes and mask. */
+  public static final int GATHER = 160;
 
   /** By the guest's register: its value as an address of the host, while a loop runs. */
   public static final int POINTERS = 384;

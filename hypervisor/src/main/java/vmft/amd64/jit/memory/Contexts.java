@@ -1,5 +1,10 @@
 package vmft.amd64.jit.memory;
 
+import vmft.engine.EngineUnavailableException;
+import java.util.SplittableRandom;
+import java.util.Map;
+import java.util.HashMap;
+import java.util.BitSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -14,9 +19,15 @@ import vmft.engine.jit.memory.WindowPool;
  * tables say. The kernel has one for all address spaces, and user mode has one for each.
  */
 public final class Contexts {
-  private static final int MAX_CONTEXTS = 32;
+  /** RAM that a guest needs for each context. A context takes about half as much from the host. */
+  private static final int RAM_EACH = 1 << 20;
 
-  /** So many TLB entries can have one page as writable. */
+  private static final int MIN_CONTEXTS = 32;
+
+  /** Each context reserves 32 GiB of the host's addresses, so these take an eighth of them. */
+  private static final int MAX_CONTEXTS = 512;
+
+  /** The TLB entries that {@link #writers} lists for one page. */
   private static final int WRITERS = 4;
 
   private final Ram ram;
@@ -28,12 +39,25 @@ public final class Contexts {
   public final CodePages codePages;
   public final Windows windows;
   final GuardedWords guarded;
+  final WatchedPages watched = new WatchedPages();
 
   private final Consumer<Context> prepare;
   private final List<Context> all = new ArrayList<>();
 
+  /** By {@link #key}. */
+  private final Map<Long, Context> byKey = new HashMap<>();
+
+  /** The number of contexts from which on a new address space replaces another one. */
+  private int limit;
+
   /** By page of RAM: the TLB entries that may have it as writable, each plus 1; 0 for none. */
   private final int[] writers;
+
+  /** The pages with more writers than that, such as the shared memory of a database. */
+  private final BitSet crowded = new BitSet();
+
+  /** Chooses what to replace. The guest cannot notice the choice. */
+  private final SplittableRandom random = new SplittableRandom(0);
 
   private Context current;
 
@@ -62,6 +86,7 @@ public final class Contexts {
     guarded = new GuardedWords(ram);
     windows = new Windows(this, ram, pool);
     writers = new int[pages * WRITERS];
+    limit = (int) Math.max(MIN_CONTEXTS, Math.min(ram.size / RAM_EACH, MAX_CONTEXTS));
   }
 
   static int page(long physical) {
@@ -99,10 +124,10 @@ public final class Contexts {
       rules = wanted;
       forgetAll();
     }
-    int careful = needsCare(cpu) ? Context.CAREFUL : 0;
+    int mode = modeOf(cpu);
     long root = PageEntry.target(cpu.get(Reg.CR3));
-    if (kernel == null || kernel.mode != careful) {
-      kernel = find(careful, root);
+    if (kernel == null || kernel.mode != mode) {
+      kernel = find(mode, root);
       user = null;
     }
     if (kernel.rootAddress != root) {
@@ -115,8 +140,11 @@ public final class Contexts {
       user = null;
     }
     if (user == null && cpu.ring() == 3) {
-      user = find(careful | Context.USER, root);
+      user = find(mode | Context.USER, root);
     }
+    watched.read(cpu);
+    watched.removeFrom(kernel);
+    watched.removeFrom(user);
     Context next = cpu.ring() == 3 ? user : kernel;
     if (!next.equals(current)) {
       current = next;
@@ -137,38 +165,67 @@ public final class Contexts {
     }
   }
 
-  private static boolean needsCare(Cpu cpu) {
-    return (~cpu.get(Reg.MXCSR) & Bits.MXCSR_MASKS) != 0
-        || cpu.has(Reg.CR0, Bits.CR0_EM | Bits.CR0_TS)
+  private static int modeOf(Cpu cpu) {
+    if (cpu.has(Reg.CR0, Bits.CR0_EM | Bits.CR0_TS)
         || (~cpu.get(Reg.CR4) & (Bits.CR4_OSFXSR | Bits.CR4_OSXSAVE)) != 0
-        || cpu.get(Reg.XCR0) != Bits.ALL_COMPONENTS;
+        || cpu.get(Reg.XCR0) != Bits.ALL_COMPONENTS) {
+      return Context.CAREFUL;
+    }
+    return (~cpu.get(Reg.MXCSR) & Bits.MXCSR_MASKS) != 0 ? Context.UNMASKED : 0;
+  }
+
+  /** What selects a context: its mode, and for a program its page table. */
+  private static long key(int mode, long root) {
+    return (mode & Context.USER) != 0 ? root | mode : mode;
   }
 
   private Context find(int mode, long root) {
-    Context oldest = null;
-    for (int i = 0; i < all.size(); i++) {
-      Context each = all.get(i);
-      if (each.mode == mode && (each.rootAddress == root || !each.isUser())) {
-        each.lastUse = ++uses;
-        return each;
-      }
-      if (each.mode == mode && (oldest == null || age(each) > age(oldest))) {
-        oldest = each;
-      }
+    Context found = byKey.get(key(mode, root));
+    if (found == null) {
+      found = obtain(mode);
+      byKey.remove(key(mode, found.rootAddress), found);
+      tables.forget(found);
+      found.rootAddress = root;
+      byKey.put(key(mode, root), found);
     }
-    Context chosen =
-        oldest != null && (oldest.root == null || all.size() >= MAX_CONTEXTS)
-            ? oldest
-            : create(mode);
-    tables.forget(chosen);
-    chosen.rootAddress = root;
-    chosen.lastUse = ++uses;
-    return chosen;
+    found.lastUse = ++uses;
+    return found;
   }
 
-  /** The context of a process that has ended is the oldest. */
-  private long age(Context context) {
-    return context.root == null ? Long.MAX_VALUE : uses - context.lastUse;
+  /** Returns the context of a process that has ended, a new one, or one to replace. */
+  private Context obtain(int mode) {
+    List<Context> candidates = new ArrayList<>();
+    for (Context each : all) {
+      if (each.mode == mode && each.root == null) {
+        return each;
+      } else if (each.mode == mode) {
+        candidates.add(each);
+      }
+    }
+    if (candidates.isEmpty()) {
+      return create(mode);
+    }
+    try {
+      return all.size() < limit ? create(mode) : victimAmong(candidates);
+    } catch (EngineUnavailableException e) { // the host has no more memory or addresses
+      limit = all.size();
+      return victimAmong(candidates);
+    }
+  }
+
+  /**
+   * Returns the older of two random contexts. If processes take turns, the oldest of all is the next
+   * to run, so replacing it would make every turn miss.
+   */
+  private Context victimAmong(List<Context> candidates) {
+    Context first = candidates.get(random.nextInt(candidates.size()));
+    Context second = candidates.get(random.nextInt(candidates.size()));
+    return first.lastUse < second.lastUse ? first : second;
+  }
+
+  /** Forgets the page tables of one context that has some. */
+  void forgetOne() {
+    tables.forget(victimAmong(all.stream().filter(each -> each.root != null).toList()));
   }
 
   private Context create(int mode) {
@@ -218,10 +275,10 @@ public final class Contexts {
       way++;
     }
     if (way == first + WRITERS) {
-      way = first + (int) (uses++ % WRITERS);
-      removeWriter(way);
+      crowded.set(page(physical));
+    } else {
+      writers[way] = own;
     }
-    writers[way] = own;
     ram.changing(physical & -Context.PAGE, Context.PAGE);
     context.fill(Context.WRITE_TLB, address, ram.address + (physical & -Context.PAGE));
   }
@@ -251,14 +308,22 @@ public final class Contexts {
 
   /** Makes the next store to a page return to Java. */
   void protect(int page) {
+    if (crowded.get(page)) {
+      protectTlbs();
+    }
     for (int way = page * WRITERS; way < (page + 1) * WRITERS; way++) {
       removeWriter(way);
     }
     windows.protect((long) page * Context.PAGE);
   }
 
-  public void protectAll() {
+  private void protectTlbs() {
     all.forEach(Context::protectAll);
+    crowded.clear();
+  }
+
+  public void protectAll() {
+    protectTlbs();
     windows.protectAll();
   }
 

@@ -39,6 +39,26 @@ public final class Cpu {
    */
   public static final int OTHER_CONTEXT = CONTEXT + 48;
 
+  /** The {@link X87Loan#ordinal} of what the host's x87 unit may execute for this hart. */
+  public static final int X87_LOAN = CONTEXT + 56;
+
+  /**
+   * During a loan: the status word after the last instruction that has defined C0, C2 and C3. Other
+   * instructions may leave anything in the host's.
+   */
+  public static final int X87_CODES = CONTEXT + 64;
+
+  /** The bits of the host's MXCSR that mean an exception which the guest has unmasked. */
+  public static final int MXCSR_TRAPS = CONTEXT + 72;
+
+  /** The host's MXCSR before and after the last instruction that could raise such an exception. */
+  public static final int MXCSR_BEFORE = CONTEXT + 80;
+
+  public static final int MXCSR_AFTER = CONTEXT + 88;
+
+  /** The state of x87 before and after a loan, as {@code fnsave} writes it. */
+  public static final int X87_IMAGE = CONTEXT + 96;
+
   private static final int BYTES = 2 << 20;
   private static final int CALLS_TOP = BYTES - 64;
 
@@ -102,10 +122,13 @@ public final class Cpu {
     return all;
   }
 
-  /** Generated code reads selectors as whole words, which a damaged state may have filled. */
+  /** Cuts selectors and exponents of x87 to their 16 bits, because a damaged state may have more. */
   public void load(long[] all) {
     words.put(0, all);
     for (int i = Reg.ES.ordinal(); i <= Reg.GS.ordinal(); i++) {
+      words.put(i, all[i] & 0xffff);
+    }
+    for (int i = Amd64State.X87 + 1; i < Amd64State.VECTORS; i += 2) {
       words.put(i, all[i] & 0xffff);
     }
   }

@@ -44,6 +44,11 @@ final class ShadowTable {
     children = shift == PageEntry.PAGE_SHIFT ? null : new ShadowTable[ENTRIES];
   }
 
+  /** An estimate of its size. */
+  int heapBytes() {
+    return 256 + (children == null ? 0 : ENTRIES * Integer.BYTES);
+  }
+
   /** The first address that an entry maps. Entries of a root are never leaves. */
   long start(int index) {
     return address & -1L << shift + PageEntry.LEVEL_BITS | (long) index << shift;

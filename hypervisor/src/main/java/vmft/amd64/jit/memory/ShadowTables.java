@@ -8,8 +8,8 @@ import vmft.engine.jit.memory.Ram;
 
 /** Remembers which entries of page tables the contexts rely on, and tells them when one changes. */
 final class ShadowTables {
-  /** Each takes up to 2 KiB of the heap. So many map 32 GiB in small pages. */
-  private static final int MAX_TABLES = 1 << 14;
+  /** The heap that all tables may take. That is enough to map 256 GiB in small pages. */
+  private static final int MAX_BYTES = 32 << 20;
 
   /** Stores that Java sees without a walk in between; more than Linux needs for a page fault. */
   private static final int MAX_STORES = 4;
@@ -22,7 +22,7 @@ final class ShadowTables {
   /** By page of RAM: the first of its shadows. */
   private final ShadowTable[] byPage;
 
-  private int tables;
+  private int bytes;
 
   ShadowTables(Contexts contexts, Ram ram, int pagesOfRam) {
     this.contexts = contexts;
@@ -34,10 +34,10 @@ final class ShadowTables {
     return byPage[page] != null;
   }
 
-  /** Forgets all tables if there are too many. */
+  /** Forgets the tables of some contexts if there are too many. */
   void makeRoom() {
-    if (tables > MAX_TABLES) {
-      contexts.forgetAll();
+    while (bytes > MAX_BYTES) {
+      contexts.forgetOne();
     }
   }
 
@@ -88,7 +88,7 @@ final class ShadowTables {
       table.next.previous = table;
     }
     byPage[table.page] = table;
-    tables++;
+    bytes += table.heapBytes();
     return table;
   }
 
@@ -101,7 +101,7 @@ final class ShadowTables {
     if (table.next != null) {
       table.next.previous = table.previous;
     }
-    tables--;
+    bytes -= table.heapBytes();
   }
 
   /** Forgets what has been derived from some bytes of one page. */

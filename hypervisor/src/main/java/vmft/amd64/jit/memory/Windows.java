@@ -110,11 +110,12 @@ public final class Windows {
   /** Where a page lies if a window may have it, else -1. */
   private long physical(Context context, long page, Access type) {
     long physical = walker.peek(context, page, type);
-    return allows(physical, type) ? physical : -1;
+    return allows(page, physical, type) ? physical : -1;
   }
 
-  private boolean allows(long physical, Access type) {
+  private boolean allows(long page, long physical, Access type) {
     return physical >= 0
+        && !contexts.watched.has(page, Access.WRITE)
         && physical < contexts.ramEnd
         && (type == Access.READ || !contexts.isGuarded(physical));
   }
@@ -148,7 +149,7 @@ public final class Windows {
     // Whether the page at a distance lies as far away in RAM. Within a large page, each does.
     LongPredicate continues =
         distance ->
-            allows(physical + distance, wanted)
+            allows(page + distance, physical + distance, wanted)
                 && (isLarge
                     || walker.peek(context, page + distance, wanted) == physical + distance);
     long from = 0;

@@ -1,5 +1,6 @@
 package vmft.amd64.jit.verifier;
 
+import vmft.amd64.jit.memory.X87Loan;
 import static com.github.icedland.iced.x86.Register.EAX;
 import static com.github.icedland.iced.x86.Register.EDX;
 import static com.github.icedland.iced.x86.Register.ESI;
@@ -63,9 +64,9 @@ final class Rules {
   private static final BitSet FORBIDDEN =
       Iced.named(
           Mnemonic.class,
-          "V?LDMXCSR FLDCW FLDENV FNSTENV V?(RCP|RSQRT)[PS]S PREFETCH.* VP?GATHER.* V?MASKMOV(Q|DQU)");
+          "V?LDMXCSR FLDCW FLDENV FNSTENV FRSTOR FNSAVE V?(RCP|RSQRT)[PS]S PREFETCH.* VP?GATHER.* V?MASKMOV(Q|DQU)");
 
-  private static final BitSet X87 = Iced.named(Mnemonic.class, "F.* EMMS");
+  private static final BitSet X87 = Iced.named(Mnemonic.class, "F.*");
   static final BitSet BIT_TESTS = Iced.named(Mnemonic.class, "BT[CRS]?");
   private static final BitSet ANY_ALIGNMENT =
       Iced.named(Mnemonic.class, "MOVUP[SD] MOVDQU LDDQU PCMP.STR.*");
@@ -73,7 +74,6 @@ final class Rules {
       Iced.named(Mnemonic.class, "VMOVAP[SD] VMOVDQA VMOVNT.* XCHG");
 
   private static final int PAGE = 4096;
-  private static final int X87_IMAGE_BYTES = 108;
   private static final int TLB_MASK = (Context.TLB_ENTRIES - 1) * Context.TLB_ENTRY_BYTES;
   private static final int CODE_PAGES = Context.addressField(0);
 
@@ -93,7 +93,7 @@ final class Rules {
           new Field(Context.KERNEL_GS_BASE, Long.BYTES, true),
           new Field(Context.TEMPORARY, Long.BYTES, true),
           new Field(Context.OPERAND, 32, true),
-          new Field(Context.X87_IMAGE, X87_IMAGE_BYTES, true));
+          new Field(Context.GATHER, 3 * 32, true));
 
   /** A number is at most {@code max}, because of the instruction with the index {@code since}. */
   private record Bound(long max, int since) {}
@@ -108,6 +108,7 @@ final class Rules {
   private final PointerRules window;
 
   private final InstructionInfoFactory infos;
+  private final int stubsEnd;
 
   private int index;
   private Instruction now;
@@ -116,7 +117,10 @@ final class Rules {
   private Bound rax;
   private Bound temporary;
   private Pointer rsi;
-  private int x87Since = -1;
+  private X87Loan loan = X87Loan.NONE;
+
+  /** The index of the instruction that has begun to check the loan. */
+  private int loanSince;
 
   Rules(
       List<Instruction> code,
@@ -128,6 +132,7 @@ final class Rules {
     this.marks = marks;
     window = usesWindows ? new PointerRules(this, marks, stubsEnd) : null;
     this.infos = infos;
+    this.stubsEnd = stubsEnd;
   }
 
   void check() {
@@ -301,7 +306,7 @@ final class Rules {
     } else if (base == RAX) {
       boolean readsState = is(now, Mnemonic.MOV, RAX) && at >= 0 && at + size <= Cpu.VECTORS;
       require(
-          (readsState || is(now, Mnemonic.CMP) && at == Cpu.PENDING) && loadsCpu(back(1)),
+          (readsState || is(now, Mnemonic.CMP) && (at == Cpu.PENDING || at == Cpu.X87_LOAN)) && loadsCpu(back(1)),
           "has an unconfined operand");
       relyOn(index - 1);
     } else {
@@ -428,21 +433,25 @@ final class Rules {
     relyOn(index - 8);
   }
 
-  /** One instruction of x87 or MMX may lie between a restore and a save, which resets the unit. */
+  /** An instruction of x87 or MMX needs a check of the loan before it. Subroutines keep the loan. */
   private void checkX87() {
-    boolean usesUnit = X87.get(now.getMnemonic());
+    boolean usesUnit = now.getMnemonic() == Mnemonic.EMMS;
     for (int k = 0; k < now.getOpCount(); k++) {
       usesUnit |= now.getOpKind(k) == OpKind.REGISTER && Register.isMM(now.getOpRegister(k));
     }
-    if (is(now, Mnemonic.FRSTOR) || is(now, Mnemonic.FNSAVE)) {
-      require(addresses(now, RBP, NONE, Context.X87_IMAGE), "uses no permitted field");
-      require(is(now, Mnemonic.FRSTOR) == (x87Since < 0), "has no partner");
-      x87Since = x87Since < 0 ? index : -1;
-    } else if (usesUnit) {
-      require(x87Since >= 0, "uses the host's x87 unit");
-      relyOn(x87Since);
+    if (usesUnit || X87.get(now.getMnemonic())) {
+      require(loan.covers(usesUnit ? X87Loan.HARMLESS : X87Loan.ARITHMETIC), "uses the host's x87 unit");
+      relyOn(loanSince);
+    } else if (is(now, Mnemonic.JB)
+        && back(1).getCode() == Code.CMP_RM64_IMM8
+        && addresses(back(1), RAX, NONE, Cpu.X87_LOAN)) {
+      loan = X87Loan.of(constant(back(1)));
+      loanSince = index - 2;
+    } else if (JUMPS.get(now.getCode())
+        && now.getFlowControl() != FlowControl.CONDITIONAL_BRANCH
+        && !(now.isCallNear() && now.getNearBranch64() < stubsEnd)) {
+      loan = X87Loan.NONE;
     }
-    require(x87Since < 0 || !JUMPS.get(now.getCode()), "leaves the guest's state in the x87 unit");
   }
 
   /** Updates what is known. */
