@@ -7,6 +7,8 @@ LINUX_SUITE=trixie
 IMAGE_ARCH=riscv64
 # The package that depends on the newest kernel. Empty for programs that run on another kernel.
 IMAGE_KERNEL=linux-image-riscv64
+# The packages of one kernel. Up to Debian 13, the first has all its files.
+KERNEL_PARTS='^linux-(image|binary|modules|base)-[0-9]'
 # Creates and grows the file system of a volume. Of this package and its dependencies, tree.sh takes only a few files.
 VOLUME_PACKAGE=e2fsprogs
 # Further packages of that kind.
@@ -94,7 +96,7 @@ resolve_packages() {
 }
 
 resolve_kernel() {
-  [[ -z $IMAGE_KERNEL ]] || simulate_install "$IMAGE_KERNEL" | grep '^linux-image-[0-9]'
+  [[ -z $IMAGE_KERNEL ]] || simulate_install "$IMAGE_KERNEL" | grep -E "$KERNEL_PARTS"
 }
 
 # apt-get --simulate prints "Inst NAME (VERSION ...)" for each package. Its list of providers belongs to the error.

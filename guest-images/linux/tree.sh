@@ -57,7 +57,7 @@ unpack_packages() {
 # So do the packages that only a volume needs.
 unpack() {
   local name=$1 deb=$2 tree=$3
-  if [[ $name == "$KERNEL_PACKAGE" ]]; then
+  if [[ $name =~ $KERNEL_PARTS ]]; then
     mkdir -p "$tree/kernel"
     set -- -C "$tree/kernel"
   elif is_unused "$name" || ! cut -d ' ' -f 1 "$PLAN.asked" | grep -xF "$name"; then
@@ -109,17 +109,17 @@ wanted_modules() {
 
 # take_kernel TREE KERNEL: moves the kernel to KERNEL and the wanted modules to /lib/modules, and deletes the others.
 take_kernel() {
-  local tree=$1 stage module file
+  local tree=$1 stage module file optional
   mkdir -p "$tree/lib/modules" "$tree/usr/lib/vmft"
-  file=$(find "$tree/kernel/boot" -name 'vmlinu[xz]-*')
+  file=$(find "$tree/kernel" -type f -name 'vmlinu[xz]*' -print -quit)
   check_kernel "$file"
   mv "$file" "$2"
-  while read -r stage module; do
+  while read -r stage module optional; do
     : >>"$tree/usr/lib/vmft/modules-$stage"
     file=$(find "$tree/kernel" -name "$module.ko*")
     if [[ -n $file ]]; then
       add_module "$file" "$tree/lib/modules" "$stage" >>"$tree/usr/lib/vmft/modules-$stage"
-    else
+    elif [[ -z $optional ]]; then
       check_built_in "$tree" "$module"
     fi
   done < <(wanted_modules)

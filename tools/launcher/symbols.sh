@@ -71,7 +71,7 @@ unpack_symbols() {
     read -r common
     read -r source
   } < <(while read -r name version; do package_file "$name" "$version"; done <"$work/plan")
-  mapfile -t modules < <({ sed -n 's/^[a-z]* \([^ ]*\)$/\1/p' "$LINUX/modules" && printf '%s\n' "${DEBIAN_MODULES[@]}"; } | sed 's|.*|*/&.ko|')
+  mapfile -t modules < <({ sed -n 's/^[a-z][a-z]* \([^ ]*\).*/\1/p' "$LINUX/modules" && printf '%s\n' "${DEBIAN_MODULES[@]}"; } | sed 's|.*|*/&.ko|')
   mkdir -p "$work/symbols/modules" "$work/headers"
   dpkg-deb -x "$headers" "$work/headers" && dpkg-deb -x "$common" "$work/headers" || return
   tree=$(basename "${source%%_*}")

@@ -50,6 +50,9 @@ public enum Engine {
             why -> {
               throw new EngineUnavailableException("this host " + why);
             });
+    if (this == JIT && tuning.windows() != Amd64Engine.Haste.NEVER) {
+      SelfTest.obstacleToWindows().ifPresent(WindowRules::turnOff);
+    }
     return this == JIT ? tuning : tuning.interpreting();
   }
 

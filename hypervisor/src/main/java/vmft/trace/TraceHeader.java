@@ -1,5 +1,6 @@
 package vmft.trace;
 
+import vmft.core.Processor;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -19,13 +20,15 @@ import vmft.trace.wire.TraceProto;
  * @param startedAtMillis wall clock when the file was started, in milliseconds since 1970 UTC
  * @param guestFiles where the writer found the guest's files, one per line. A replay looks there
  *     first, and checks the digest.
+ * @param processor that of the writer's host; empty in traces of releases up to 1.2
  */
 public record TraceHeader(
     String vmftVersion,
     MachineIdentity identity,
     Role role,
     long startedAtMillis,
-    String guestFiles) {
+    String guestFiles,
+    String processor) {
   /** Increased by every change an older reader cannot ignore. */
   private static final int FORMAT_VERSION = 2;
 
@@ -44,6 +47,12 @@ public record TraceHeader(
     PRIMARY,
     /** After a takeover the same file continues with what the backup recorded. */
     BACKUP
+  }
+
+  /** The header of a trace that this host writes. */
+  public TraceHeader(
+      String vmftVersion, MachineIdentity identity, Role role, long startedAtMillis, String guestFiles) {
+    this(vmftVersion, identity, role, startedAtMillis, guestFiles, Processor.name());
   }
 
   static ByteBuffer preamble() {
@@ -72,6 +81,7 @@ public record TraceHeader(
             .setRole(TraceProto.TraceHeader.Role.valueOf(role.name()))
             .setStartedAtMillis(startedAtMillis)
             .setGuestFiles(guestFiles)
+            .setProcessor(processor)
             .build()
             .toByteArray();
     return new TraceSection(TraceSection.Kind.HEADER, ByteBuffer.wrap(body));
@@ -97,6 +107,6 @@ public record TraceHeader(
         IdentityCodec.decode(header.getPairing()),
         role,
         header.getStartedAtMillis(),
-        header.getGuestFiles());
+        header.getGuestFiles(), header.getProcessor());
   }
 }

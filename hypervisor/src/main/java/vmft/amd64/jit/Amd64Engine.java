@@ -212,6 +212,11 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
     return executor.count;
   }
 
+  /** See {@link SlowPaths#steps}. */
+  long steps() {
+    return executor.slowPaths.steps();
+  }
+
   @Override
   public long longestBlock() {
     return LONGEST_BLOCK;

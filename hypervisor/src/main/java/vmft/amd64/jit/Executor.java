@@ -83,6 +83,14 @@ final class Executor {
   /** The loan that the code at the continuation may rely on. */
   private X87Loan loan = X87Loan.NONE;
 
+  final SlowPaths slowPaths = new SlowPaths(System.nanoTime());
+
+  // Of a step that is timed: when and how generated code has returned, and what the interpreter has executed
+  private boolean isTimed;
+  private long returnedAt;
+  private Exit timedExit;
+  private Op interpreted;
+
   Executor(
       Contexts contexts,
       Mmu mmu,
@@ -118,6 +126,19 @@ final class Executor {
    * @param end the count from which on generated code returns at each place to stop
    */
   Outcome advance(long end) {
+    isTimed = slowPaths.isDue();
+    long start = isTimed ? System.nanoTime() : 0;
+    returnedAt = start;
+    timedExit = null;
+    interpreted = null;
+    Outcome outcome = proceed(end);
+    if (isTimed) {
+      slowPaths.add(timedExit, interpreted, start, returnedAt, System.nanoTime());
+    }
+    return outcome;
+  }
+
+  private Outcome proceed(long end) {
     contexts.windows.settle(contexts.current());
     int position = codeVersion == contexts.codeVersion() ? continuation : NONE;
     continuation = NONE;
@@ -137,8 +158,12 @@ final class Executor {
       cpu.setField(Cpu.EXIT_ADDRESS, position == NONE ? cpu.get(Reg.RIP) : expectedInRsi());
       cpu.trimCalls();
       cache.run(cpu, position == NONE ? cache.stubs.lookup : position);
-      loan = interpreter.x87.endLoan();
       int exit = lastExit();
+      if (isTimed) {
+        returnedAt = System.nanoTime();
+        timedExit = exits.kind(exit);
+      }
+      loan = interpreter.x87.endLoan();
       count = end - cpu.field(Cpu.LEFT) + exits.uncounted(exit);
       return handle(exit, count >= end);
     } catch (Fault fault) {
@@ -385,6 +410,9 @@ final class Executor {
 
   private Outcome execute(Op op) {
     long pc = cpu.get(Reg.RIP);
+    if (isTimed) {
+      interpreted = op;
+    }
     Fault trap = interpreter.execute(op);
     count++;
     if (op.kind == InstructionSet.Kind.INTERPRETED) {

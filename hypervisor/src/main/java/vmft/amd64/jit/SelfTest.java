@@ -1,5 +1,8 @@
 package vmft.amd64.jit;
 
+import vmft.amd64.jit.Probes.Starts;
+import vmft.amd64.jit.Probes.Probe;
+import vmft.amd64.jit.Amd64Engine.Tuning;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -33,40 +36,16 @@ public final class SelfTest {
           "abm adx aes avx avx2 bmi1 bmi2 cx16 f16c fma lahf_lm movbe pclmulqdq popcnt sse4_1 sse4_2 ssse3"
               .split(" "));
 
-  /** Edges of integers and of floating-point numbers, NaNs with different payloads, and noise. */
-  private static final long[] OPERANDS = {
-    0,
-    1,
-    -1,
-    9,
-    0x20,
-    0x8000_0000L,
-    Long.MIN_VALUE,
-    0x1_0000_0000L,
-    0x3ff0_0000_3f80_0000L,
-    0x7ff0_0000_7f80_0000L,
-    0x7ff8_0001_7fc0_0001L,
-    0xfff4_0002_ffa0_0002L,
-    0x7ff8_0003_7fc0_0003L,
-    0x0010_0000_0080_0001L,
-    0x7fef_ffff_7f7f_ffffL,
-    0x9e37_79b9_7f4a_7c15L,
-    0xc2b2_ae3d_27d4_eb4fL
-  };
-
-  /** Signs and exponents of x87: zero and denormal, near 1, far from it, infinite and NaN. */
-  private static final int[] EXPONENTS = {0x3fff, 0, 0xc001, 0x4080, 0x7fff, 0x3ffe, 0x3f00};
-
-  private static final int ROUNDS = 3 * OPERANDS.length;
-  private static final int RAM_BYTES = 2 << 20;
-  private static final int CODE = 0x2000;
-
-  /** A line of the file. */
-  record Probe(String bytes, String checksum, String name) {}
-
   /** The result for this process, which is found when it is first needed. */
   private static final class OfThisHost {
     static final Optional<String> OBSTACLE = missingFeature().or(() -> difference(HostModel.REAL));
+  }
+
+  /** The same for windows, whose test installs the handler of SIGSEGV. */
+  private static final class InWindows {
+    static final Optional<String> OBSTACLE =
+        firstFailure(Tuning.USUAL.eager(), Starts.PAGE_ENDS)
+            .map("the processor, which faults in another way for %s"::formatted);
   }
 
   private SelfTest() {}
@@ -97,74 +76,26 @@ public final class SelfTest {
                 .formatted(String.join(", ", missing)));
   }
 
+  /** Whether the host faults in windows as the engine expects. If not, the text names the cause. */
+  public static Optional<String> obstacleToWindows() {
+    return InWindows.OBSTACLE;
+  }
+
   static Optional<String> difference(HostModel host) {
-    Amd64Engine.Tuning tuning =
-        Amd64Engine.Tuning.USUAL.withCode(2 << 20).on(host).interpreting().verifying(false);
-    try (Amd64Engine engine = tuning.create(RAM_BYTES, 1, new NoDevices())) {
-      int open = PageEntry.PRESENT | PageEntry.WRITABLE;
-      engine.memory().putLong(0, Mmu.PAGE | open);
-      engine.memory().putLong(Mmu.PAGE, PageEntry.LARGE | open);
-      for (Probe probe : probes()) {
-        String found = checksum(probe, engine);
-        if (!found.equals(probe.checksum)) {
-          return Optional.of(
-              "its processor has other results for '%s' (checksum %s); please report its model"
-                  .formatted(probe.name, found));
+    return firstFailure(Tuning.USUAL.withoutWindows().on(host), Starts.REGISTERS, Starts.MEMORY)
+        .map("its processor has other results for %s; please report its model"::formatted);
+  }
+
+  /** Returns the name of the probe, and the checksum that it has given. */
+  static Optional<String> firstFailure(Tuning tuning, Starts... groups) {
+    try (Probes probes = new Probes(tuning)) {
+      for (Probe probe : Probes.read(List.of(groups))) {
+        String found = probes.checksum(probe);
+        if (!found.equals(probe.checksum())) {
+          return Optional.of("'%s' (checksum %s)".formatted(probe.name(), found));
         }
       }
     }
     return Optional.empty();
-  }
-
-  private static List<Probe> probes() {
-    try (InputStream file = SelfTest.class.getResourceAsStream("probes.txt")) {
-      return new String(file.readAllBytes(), StandardCharsets.US_ASCII)
-          .lines()
-          .filter(line -> !line.isEmpty() && !line.startsWith("#"))
-          .map(line -> line.split(" +", 3))
-          .map(words -> new Probe(words[0], words[1], words[2]))
-          .toList();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private static String checksum(Probe probe, Amd64Engine engine) {
-    byte[] code = HexFormat.of().parseHex(probe.bytes);
-    engine.memory().write(CODE, code, 0, code.length);
-    CRC32 sum = new CRC32();
-    for (Amd64State start : Starts.ALL) {
-      engine.importState(start);
-      engine.runExactly(1, 1);
-      sum.update(engine.exportState().toBytes());
-    }
-    return HexFormat.of().toHexDigits((int) sum.getValue());
-  }
-
-  private static final class Starts {
-    static final List<Amd64State> ALL = IntStream.range(0, ROUNDS).mapToObj(Starts::of).toList();
-
-    /** Neighbouring registers get other pairs of operands in each round. */
-    private static Amd64State of(int round) {
-      long[] words = Amd64State.initial(0).words();
-      for (int i = 0; i < Amd64State.WORDS; i++) {
-        if (i <= Reg.R15.ordinal() || i >= Amd64State.X87) {
-          words[i] = OPERANDS[(round + i * (round / OPERANDS.length + i / 4)) % OPERANDS.length];
-        }
-      }
-      for (int i = 0; i < 8; i++) {
-        int exponent = EXPONENTS[(round + i * (1 + round / EXPONENTS.length)) % EXPONENTS.length];
-        words[Amd64State.X87 + 2 * i] |= exponent == 0 ? 0 : Long.MIN_VALUE;
-        words[Amd64State.X87 + 2 * i] &= exponent == 0 ? Long.MAX_VALUE : -1;
-        words[Amd64State.X87 + 2 * i + 1] = exponent;
-      }
-      int flushesDenormals = round % 5 == 0 ? 0x8040 : 0;
-      return new Amd64State(0, words)
-          .with(Reg.RIP, CODE)
-          .with(Reg.RFLAGS, Bits.ALWAYS_SET | (round % 2 == 0 ? 0 : Bits.STATUS))
-          .with(Reg.MXCSR, Bits.MXCSR_MASKS | round % 4 << 13 | flushesDenormals)
-          .with(Reg.FCW, Bits.FCW_DEFAULT | round % 4 << 10)
-          .with(Reg.FTW, 0x3f);
-    }
   }
 }

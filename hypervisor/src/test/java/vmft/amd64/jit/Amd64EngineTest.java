@@ -189,6 +189,12 @@ class Amd64EngineTest {
         .isEqualTo(vector);
   }
 
+  @Test
+  void selectorOfADamagedStateHasOnlyItsSixteenBits() {
+    guest.write(CODE, "488cd8 f4").set(Reg.DS, 0x1234_0000_002bL).run(); // mov rax,ds
+    assertThat(guest.get(Reg.RAX)).isEqualTo(0x2b);
+  }
+
   // Code that changes
 
   @Test
@@ -421,7 +427,73 @@ class Amd64EngineTest {
     assertThat(guest.get(Reg.DR6) & 15).isEqualTo(1);
   }
 
+  @Test
+  void watchpointHitsAPageThatHasBeenInUseBefore() {
+    // mov [rdi+8],al; loop back; mov dr7,rbx; mov [rdi+8],al; mov al,[rdi]; mov [rdi],al
+    guest.write(CODE, "884708 e2fb 0f23fb 884708 8a07 8807 90 f4").set(Reg.RCX, 100);
+    guest.set(Reg.RDI, DATA).set(Reg.DR0, DATA).set(Reg.RBX, 0x1_0001);
+    assertThat(guest.run()).isEqualTo(Fault.DEBUG);
+    assertThat(guest.interruptedAt()).isEqualTo(CODE + 15);
+  }
+
+  @Test
+  void movSsSuppressesTheBreakpointAfterIt() {
+    guest.write(CODE, "8e17 90 90 f4").set(Reg.RDI, DATA).set(Reg.DR7, 5);
+    assertThat(guest.set(Reg.DR0, CODE + 2).set(Reg.DR1, CODE + 3).run()).isEqualTo(Fault.DEBUG);
+    assertThat(guest.interruptedAt()).isEqualTo(CODE + 3);
+  }
+
+  @Test
+  void dr4IsDr6OnlyWithoutDebugExtensions() {
+    assertThat(guest.write(CODE, "0f21e0 f4").run()).isEqualTo(NO_EXCEPTION);
+    assertThat(guest.get(Reg.RAX)).isEqualTo(Bits.DR6_DEFAULT);
+    guest.set(Reg.RIP, CODE).set(Reg.CR4, guest.get(Reg.CR4) | 8);
+    assertThat(guest.run()).isEqualTo(Fault.INVALID_OPCODE);
+  }
+
+  @Test
+  void generalDetectFaultsAtTheNextAccessToADebugRegister() {
+    guest.write(CODE, "0f23fb 0f21c0 f4").set(Reg.RBX, 0x2400); // mov dr7,rbx; mov rax,dr0
+    assertThat(guest.run()).isEqualTo(Fault.DEBUG);
+    assertThat(List.of(guest.interruptedAt(), guest.get(Reg.DR6), guest.get(Reg.DR7)))
+        .containsExactly(CODE + 3L, Bits.DR6_DEFAULT | 0x2000, Bits.DR7_DEFAULT);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0f00db, 89", "0f00d3, 82"}) // ltr and lldt, with the types of their descriptors
+  void systemSegmentNeedsACanonicalBase(String code, String type) {
+    guest.write(Guest.GDT + 24, "6700 000000" + type + "0000 00800000 00000000");
+    guest.write(CODE, code + "f4").set(Reg.GDT_LIMIT, 39).set(Reg.RBX, 24);
+    assertThat(guest.run()).isEqualTo(Fault.PROTECTION);
+    assertThat(guest.errorCode()).isEqualTo(24);
+  }
+
+  @Test
+  void unmaskedExceptionLeavesItsTargetAndOtherFlagsAlone() {
+    guest.write(DATA, "0000803f 0000803f 0000803f 0000803f 00004040 00000000 00004040 00004040");
+    guest.write(CODE, "0f1007 0f5e4710 f4").set(Reg.RDI, DATA); // divps of ones by 3, 0, 3 and 3
+    for (int round = 0; round < 2; round++) { // the second finds its page in the TLB
+      assertThat(guest.set(Reg.RIP, CODE).set(Reg.MXCSR, 0x1d80).run()).isEqualTo(Fault.SIMD);
+      assertThat(guest.get(Reg.MXCSR)).isEqualTo(0x1d84);
+      assertThat(guest.engine.exportState().listing().get("ymm0")).endsWith("3f800000".repeat(4));
+    }
+  }
+
   // Results that the manuals leave undefined
+
+  /** AMD's processors would raise the unmasked underflow, and scale the number. */
+  @ParameterizedTest
+  @CsvSource({
+    "d9fd, 00000000000000000000",
+    "d9f8, 0000000000000080ff7f",
+    "d9f5, 0000000000000080ff7f"
+  })
+  void denormalPassesAScaleByZeroAndARemainderByInfinity(String code, String second) {
+    guest.write(DATA, second + "34120000000000000000").set(Reg.RDI, DATA).set(Reg.FCW, 0x36f);
+    assertThat(guest.write(CODE, "db2f db6f0a" + code + "f4").run()).isEqualTo(NO_EXCEPTION);
+    assertThat(guest.get(Reg.FSW) & 0xff).isEqualTo(2);
+    assertThat(guest.engine.exportState().listing()).containsEntry("st0", "00000000000000001234");
+  }
 
   /** All flags are set before, rax is -1, rbx is 3, and cl is as given. */
   @ParameterizedTest

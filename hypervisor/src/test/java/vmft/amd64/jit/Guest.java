@@ -28,7 +28,7 @@ final class Guest implements AutoCloseable {
 
   private static final int TABLES = 0x1000;
   private static final int LAST_TABLE = TABLES + 3 * PAGE;
-  private static final int GDT = 0x5000;
+  static final int GDT = 0x5000;
   private static final int IDT = 0x6000;
   private static final int HANDLERS = 0x7000;
   private static final int STACK = 0x9000;
@@ -41,7 +41,11 @@ final class Guest implements AutoCloseable {
   final GuestMemory memory;
 
   Guest(Amd64Engine.Tuning tuning) {
-    engine = tuning.withCode(4 << 20).create(RAM_BYTES, 1, new NoDevices());
+    this(tuning, RAM_BYTES);
+  }
+
+  Guest(Amd64Engine.Tuning tuning, int ramBytes) {
+    engine = tuning.withCode(4 << 20).create(ramBytes, 1, new NoDevices());
     memory = engine.memory();
     for (int table = TABLES; table < LAST_TABLE; table += PAGE) {
       memory.putLong(table, table + PAGE | OPEN);

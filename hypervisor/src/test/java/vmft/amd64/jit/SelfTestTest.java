@@ -1,5 +1,7 @@
 package vmft.amd64.jit;
 
+import vmft.amd64.jit.Probes.Starts;
+import vmft.amd64.jit.Amd64Engine.Tuning;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -18,6 +20,18 @@ class SelfTestTest {
   @Test
   void hostThatDoesNotClearAfFailsWithTheInstructionsName() {
     assertThat(SelfTest.difference(HostModel.FAULTY).orElseThrow()).contains("'and ecx, edx'");
+  }
+
+  @Test
+  void hostThatClearsC1AfterAComparisonFails() {
+    assertThat(SelfTest.difference(HostModel.FAULTY_X87).orElseThrow()).contains("'fcomi ");
+  }
+
+  @Test
+  void interpreterAndWindowsGiveTheSameChecksums() {
+    assertThat(SelfTest.firstFailure(Tuning.USUAL.interpreting(), Starts.values())).isEmpty();
+    assertThat(SelfTest.firstFailure(Tuning.USUAL.eager(), Starts.values())).isEmpty();
+    assertThat(SelfTest.obstacleToWindows()).isEmpty();
   }
 
   @Test

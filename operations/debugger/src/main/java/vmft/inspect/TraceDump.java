@@ -168,6 +168,7 @@ public record TraceDump(PrintWriter out, Form form) {
     fields.put("configuration", identity.configuration().strip().replace("\n", ", "));
     fields.put("engine", identity.engine());
     fields.put("vmft", header.vmftVersion());
+    fields.put("processor", header.processor().isEmpty() ? "unknown" : header.processor());
     return fields;
   }
 

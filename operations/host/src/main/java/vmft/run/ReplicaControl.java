@@ -1,5 +1,6 @@
 package vmft.run;
 
+import vmft.amd64.jit.SlowPaths;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayInputStream;
@@ -396,9 +397,9 @@ public final class ReplicaControl implements Responder, AutoCloseable {
 
   private List<String> warnings() {
     boolean generatesCode = Engine.of(machine.engine()).here() == Engine.JIT;
-    Optional<String> ban = generatesCode ? WindowRules.ban() : Optional.empty();
+    Optional<String> ban = generatesCode ? WindowRules.knownObstacle() : Optional.empty();
     return Stream.of(
-            ban.map(WindowRules::warning), WindowRules.shortage(), HostLimits.HERE.cgroupWarning())
+            ban.map(WindowRules::warning), WindowRules.shortage(), SlowPaths.warning().filter(it -> generatesCode), HostLimits.HERE.cgroupWarning())
         .flatMap(Optional::stream)
         .toList();
   }

@@ -15,6 +15,11 @@ public interface Amd64Fuzzer extends AutoCloseable {
     return List.of();
   }
 
+  /** Lines for the summary of a search. */
+  default List<String> remarks() {
+    return List.of();
+  }
+
   @Override
   default void close() {}
 }

@@ -61,7 +61,7 @@ final class Image {
   private static final int VECTORS_WITH_CODE = 1 << 8 | 0x1f << 10 | 1 << 17;
 
   /** Sums up all frames of exceptions, so that a comparison of RAM covers them. */
-  private static final int CHECKSUM = KERNEL_STACK_END - PAGE;
+  static final int CHECKSUM = KERNEL_STACK_END - PAGE;
 
   final byte[] ram = new byte[BYTES];
 
@@ -156,6 +156,13 @@ final class Image {
   static byte[] assemble(String digits, int... words) {
     Object[] reversed = IntStream.of(words).map(Integer::reverseBytes).boxed().toArray();
     return HexFormat.of().parseHex(digits.formatted(reversed).replace(" ", ""));
+  }
+
+  /** The address of an operand. Some lie across two pages, or in one that faults. */
+  static long operand(RandomValues values) {
+    return values.oneIn(5)
+        ? DATA + values.of(0, 1, 1, 1, 1, 2, 3) * PAGE + values.below(48) - 40
+        : DATA + values.below(DATA_BYTES);
   }
 
   /** Random registers for a program in ring 3. */

@@ -1,5 +1,6 @@
 package vmft.fuzz.amd64;
 
+import vmft.fuzz.amd64.Waivers.Rule;
 import static vmft.fuzz.amd64.NativeProcessor.RETIRED;
 
 import com.github.icedland.iced.x86.Code;
@@ -40,6 +41,8 @@ final class Leeway {
   private static final BitSet TRANSCENDENTALS =
       Iced.named(Mnemonic.class, "FSIN FCOS FSINCOS FPTAN FPATAN F2XM1 FYL2X FYL2XP1");
 
+  private static final BitSet REDUCTIONS = Iced.named(Mnemonic.class, "FSCALE FPREM1?");
+
   /** Intel's processors enter the state of MMX before these can fault. */
   private static final BitSet LATE_FAULTS =
       Iced.named(Mnemonic.class, "MASKMOVQ MOVNTQ MOV[DQ] CVTT?P[SD]2PI CVTPI2PS");
@@ -54,6 +57,7 @@ final class Leeway {
   private static final int INEXACT = 1 << 5;
 
   // Bits of the status word of x87
+  private static final int UNDERFLOW = 1 << 4;
   private static final int ERROR_SUMMARY = 1 << 7;
   private static final int TOP = 7 << 11;
   private static final int C1 = 1 << 9;
@@ -66,8 +70,14 @@ final class Leeway {
   private final Amd64State before;
   private final Result machine;
   private final Result real;
+  private final Waivers waivers;
 
-  Leeway(Instruction instruction, Amd64State before, Result machine, Result real) {
+  /** Whether the present rule has changed the real result. */
+  private boolean hasChanged;
+
+  Leeway(Instruction instruction, Amd64State before, Result machine, Result real, Waivers waivers) {
+    this.waivers = waivers;
+    waivers.countComparison();
     this.instruction = instruction;
     this.mnemonic = instruction.getMnemonic();
     this.before = before;
@@ -77,13 +87,34 @@ final class Leeway {
 
   /** Whether this is one of Intel's reserved no-ops, and the processor lacks it, as AMD's do. */
   boolean isMissing() {
-    return INTEL_NOPS.get(instruction.getCode())
+    return counted(
+        Rule.MISSING_INSTRUCTION,
+        INTEL_NOPS.get(instruction.getCode())
         && machine.vector() == RETIRED
-        && real.vector() == Fault.INVALID_OPCODE;
+        && real.vector() == Fault.INVALID_OPCODE);
+  }
+
+  private boolean counted(Rule rule, boolean applies) {
+    if (applies) {
+      waivers.count(rule);
+    }
+    return applies;
+  }
+
+  /** Whether the results cannot be compared. */
+  boolean isOpen() {
+    return counted(Rule.OPEN_RESULT, isUndefined()) || counted(Rule.PASSED_DENORMAL, underflowsOnAmd());
+  }
+
+  /** Whether the processor has raised an underflow for a denormal that Intel's leave as it is. */
+  private boolean underflowsOnAmd() {
+    return REDUCTIONS.get(mnemonic)
+        && (real.words()[Reg.FSW.ordinal()] & ~machine.words()[Reg.FSW.ordinal()] & UNDERFLOW) != 0
+        && machine.words()[Amd64State.X87] == before.words()[Amd64State.X87];
   }
 
   /** Whether the manuals define too little of the result to compare it. */
-  boolean isOpen() {
+  private boolean isUndefined() {
     boolean faults = machine.vector() != RETIRED || real.vector() != RETIRED;
     if (X87_STORES.get(mnemonic) && machine.vector() != RETIRED && real.vector() == RETIRED) {
       // An unmasked exception has prevented the store. The machine checks the address first.
@@ -130,20 +161,30 @@ final class Leeway {
 
   /** Changes the real result. */
   void apply() {
-    acceptClearedHalves();
+    apply(Rule.UPPER_HALVES, this::acceptClearedHalves);
     if (real.vector() == RETIRED) {
-      replace(Reg.RFLAGS.ordinal(), undefinedFlags(), 0);
-      CONDITION_CODES.forEach(
-          (flag, bit) -> {
-            if ((instruction.getRflagsUndefined() & flag) != 0) {
-              replace(Reg.FSW.ordinal(), bit, before.get(Reg.FSW));
-            }
-          });
-      acceptApproximations();
-      acceptSavedPointers();
+      apply(Rule.UNDEFINED_FLAGS, () -> replace(Reg.RFLAGS.ordinal(), undefinedFlags(), 0));
+      apply(Rule.UNDEFINED_CODES, this::keepUndefinedCodes);
+      apply(Rule.APPROXIMATION, this::acceptApproximations);
+      apply(Rule.SAVED_POINTERS, this::acceptSavedPointers);
     } else {
-      acceptPartialWork();
+      apply(Rule.PARTIAL_WORK, this::acceptPartialWork);
     }
+  }
+
+  private void apply(Rule rule, Runnable action) {
+    hasChanged = false;
+    action.run();
+    var unused = counted(rule, hasChanged);
+  }
+
+  private void keepUndefinedCodes() {
+    CONDITION_CODES.forEach(
+        (flag, bit) -> {
+          if ((instruction.getRflagsUndefined() & flag) != 0) {
+            replace(Reg.FSW.ordinal(), bit, before.get(Reg.FSW));
+          }
+        });
   }
 
   private boolean keeps(Reg register) {
@@ -168,6 +209,7 @@ final class Leeway {
   }
 
   private void replace(int word, long mask, long bits) {
+    hasChanged |= ((real.words()[word] ^ bits) & mask) != 0;
     real.words()[word] = real.words()[word] & ~mask | bits & mask;
   }
 
@@ -177,6 +219,7 @@ final class Leeway {
 
   private void acceptBytes(long address, int length) {
     for (long at = address; at < address + length; at++) {
+      hasChanged |= real.ram().get(Image.physical(at)) != machine.ram().get(Image.physical(at));
       real.ram().put(Image.physical(at), machine.ram().get(Image.physical(at)));
     }
   }

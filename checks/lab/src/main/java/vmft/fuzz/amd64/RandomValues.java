@@ -30,6 +30,10 @@ final class RandomValues {
     0x7ff8_0000
   };
 
+  private static final long[] SIGNIFICANDS = {
+    0, 0x1234, Long.MIN_VALUE, Long.MIN_VALUE, 0xc000_0000_0000_0001L, 0x8000_0000_0000_0002L
+  };
+
   private final SplittableRandom random;
 
   RandomValues(long seed) {
@@ -79,6 +83,11 @@ final class RandomValues {
     for (int at = Amd64State.X87; at < Amd64State.VECTORS; at += 2) {
       int exponent = oneIn(4) ? of(0, 1, 0x7ffe, 0x7fff, below(0x8000)) : 0x3ff8 + below(of(9, 80));
       words[at] |= exponent == 0 || oneIn(30) ? 0 : Long.MIN_VALUE;
+      if (oneIn(4)) { // zero, denormal, one, infinity, and both kinds of NaN
+        int special = below(6);
+        words[at] = SIGNIFICANDS[special];
+        exponent = special < 2 ? 0 : special == 2 ? 0x3fff : 0x7fff;
+      }
       words[at + 1] = (long) below(2) << 15 | exponent;
     }
     int control = (oneIn(2) ? 0x300 : below(16) << 8) | 0x40 | (oneIn(6) ? below(64) : 0x3f);

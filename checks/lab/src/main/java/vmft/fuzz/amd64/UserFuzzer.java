@@ -48,6 +48,7 @@ public final class UserFuzzer implements Amd64Fuzzer {
   /** The codes that have retired on both sides with equal results, or have faulted as they must. */
   private final BitSet tried = new BitSet();
 
+  private final Waivers waivers = new Waivers();
   private long executed;
 
   public UserFuzzer() throws IOException, InterruptedException {
@@ -68,6 +69,9 @@ public final class UserFuzzer implements Amd64Fuzzer {
     Program program = new Program(seed);
     String difference = program.grow();
     executed += engine.count();
+    if (difference.isEmpty() && !waivers.excesses().isEmpty()) {
+      return "too many differences from the processor are waived: " + String.join("; ", waivers.excesses());
+    }
     difference = difference.isEmpty() ? variants.compare(program.episodes(), seed) : difference;
     return difference.isEmpty()
         ? variants.compare(List.of(new RandomLoop(seed).episode()), seed)
@@ -86,6 +90,11 @@ public final class UserFuzzer implements Amd64Fuzzer {
         .mapToObj(Code::toOpCode)
         .map(info -> info.toInstructionString() + " (" + info.toOpCodeString() + ")")
         .toList();
+  }
+
+  @Override
+  public List<String> remarks() {
+    return List.of(waivers.toString());
   }
 
   @Override
@@ -118,9 +127,7 @@ public final class UserFuzzer implements Amd64Fuzzer {
 
     @Override
     public long operand() {
-      return values.oneIn(5)
-          ? Image.DATA + values.of(0, 1, 1, 1, 1, 2, 3) * Image.PAGE + values.below(48) - 40
-          : Image.DATA + values.below(Image.DATA_BYTES);
+      return Image.operand(values);
     }
 
     @Override
@@ -261,7 +268,7 @@ public final class UserFuzzer implements Amd64Fuzzer {
       }
       boolean jumps = instruction.getFlowControl() != FlowControl.NEXT;
       Result real = processor.execute(before, jumps);
-      Leeway leeway = new Leeway(instruction, before, machine, real);
+      Leeway leeway = new Leeway(instruction, before, machine, real, waivers);
       if (leeway.isMissing()) {
         tried.set(instruction.getCode());
         return "";

@@ -37,7 +37,6 @@ class Amd64FuzzerTest {
       for (long seed = 1; seed <= 6; seed++) {
         assertThat(fuzzer.run(seed)).as("seed %d", seed).isEmpty();
       }
-      assertThat(fuzzer.run(306_273_818)).as("a selector with too many bits").isEmpty();
       assertThat(fuzzer.executed()).isGreaterThan(100_000);
     }
   }

@@ -373,8 +373,8 @@ final class Translator {
     flags.before(op, Bits.STATUS);
     flags.require(Bits.STATUS);
     block.x.memory(MOV, RAX, RBP, Context.TEMPORARY);
+    plantFault(op); // afterwards, an exception may be pending
     host.write(op, new Address(RBP, Context.OPERAND));
-    plantFault(op);
     flags.after(op);
     Flags.store(block.x);
     block.x.jump(op.kind == Kind.INTEGER ? block.stubs.leaveLight : block.stubs.leave);

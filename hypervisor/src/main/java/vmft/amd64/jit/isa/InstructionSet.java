@@ -1,5 +1,8 @@
 package vmft.amd64.jit.isa;
 
+import java.util.Locale;
+import java.util.HashMap;
+import java.util.Map;
 import com.github.icedland.iced.x86.Mnemonic;
 import java.util.regex.Pattern;
 import java.lang.reflect.Field;
@@ -257,12 +260,22 @@ public final class InstructionSet {
         Pattern.compile(
             "V?(H?ADD|H?SUB|ADDSUB|MUL|DIV|SQRT|MIN|MAX|CMP|U?COMI|ROUND|DP)[PS][SD]|V?CVT.*|VFN?M.*");
 
-    static final BitSet ALL = new BitSet();
+    static final BitSet ALL =
+        setOf(
+            Names.BY_MNEMONIC.keySet().stream()
+                .filter(it -> NAMES.matcher(Names.BY_MNEMONIC.get(it)).matches())
+                .mapToInt(it -> it)
+                .toArray());
+  }
+
+  /** The names of iced's mnemonics, in capitals. */
+  private static final class Names {
+    static final Map<Integer, String> BY_MNEMONIC = new HashMap<>();
 
     static {
       for (Field field : Mnemonic.class.getFields()) {
         try {
-          ALL.set(field.getInt(null), NAMES.matcher(field.getName()).matches());
+          BY_MNEMONIC.put(field.getInt(null), field.getName());
         } catch (IllegalAccessException e) {
           throw new IllegalStateException(e);
         }
@@ -271,6 +284,10 @@ public final class InstructionSet {
   }
 
   private InstructionSet() {}
+
+  public static String nameOf(int mnemonic) {
+    return Names.BY_MNEMONIC.get(mnemonic).toLowerCase(Locale.ROOT);
+  }
 
   static boolean isArithmetic(int mnemonic) {
     return Arithmetic.ALL.get(mnemonic);

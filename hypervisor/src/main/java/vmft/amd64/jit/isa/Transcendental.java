@@ -1,5 +1,6 @@
 package vmft.amd64.jit.isa;
 
+import java.nio.ByteBuffer;
 import static com.github.icedland.iced.x86.Mnemonic.*;
 
 import java.math.BigInteger;
@@ -33,11 +34,11 @@ record Transcendental(List<Real> results) {
   /** Bits that count beyond the significand. Those after them are noise of the series. */
   private static final int GUARD_BITS = 24;
 
-  private static final Real PI =
+  static final Real PI =
       new Real(
           new BigInteger("c90fdaa22168c234c4c6628b80dc1cd129024e088a67cc74020bbea63b139b22", 16),
           -254);
-  private static final Real LN2 =
+  static final Real LN2 =
       new Real(new BigInteger("b17217f7d1cf79abc9e3b39803f2f6af", 16), -128);
 
   static boolean isOne(int mnemonic) {
@@ -59,9 +60,15 @@ record Transcendental(List<Real> results) {
     if (x == null || y == null || pushes && isFilled(cpu, -1)) {
       return Optional.empty();
     }
-    boolean isAngle = x.magnitude() <= 63;
     List<Real> results =
-        switch (mnemonic) {
+        Estimates.of(mnemonic, x, y).map(List::of).orElseGet(() -> bySeries(mnemonic, x, y));
+    return results.isEmpty() ? Optional.empty() : Optional.of(new Transcendental(results));
+  }
+
+  /** The results for st0 and st1; none where the manuals define them. */
+  static List<Real> bySeries(int mnemonic, Real x, Real y) {
+    boolean isAngle = x.magnitude() <= 63;
+    return switch (mnemonic) {
           case F2XM1 ->
               List.of(x.abs().minus(Real.ONE).signum() > 0 ? x : exponentialLessOne(x.times(LN2)));
           case FYL2X ->
@@ -75,7 +82,6 @@ record Transcendental(List<Real> results) {
           case FSINCOS -> isAngle ? List.of(sine(x, 1), sine(x, 0)) : List.of();
           default -> isAngle ? List.of(Real.ONE, sine(x, 0).over(sine(x, 1))) : List.of();
         };
-    return results.isEmpty() ? Optional.empty() : Optional.of(new Transcendental(results));
   }
 
   private static boolean isFilled(Cpu cpu, int place) {
@@ -93,9 +99,8 @@ record Transcendental(List<Real> results) {
         || exponent != 0 && significand > 0) {
       return null;
     }
-    Real value =
-        new Real(
-            new BigInteger(Long.toUnsignedString(significand)), Math.max(exponent, 1) - BIAS - 63);
+    byte[] digits = ByteBuffer.allocate(Long.BYTES).putLong(significand).array();
+    Real value = new Real(new BigInteger(1, digits), Math.max(exponent, 1) - BIAS - 63);
     return (high & 0x8000) != 0 ? value.negate() : value;
   }
 

@@ -61,6 +61,9 @@ public final class Ram {
     this.base = base;
     this.size = size;
     memory = forWindows ? NativeMemory.Large.inFile(size) : NativeMemory.Large.huge(size);
+    if (forWindows && !memory.isFile()) {
+      WindowRules.lackHugePages();
+    }
     bytes = memory.bytes();
     address = memory.address();
     changedAfter = new int[(int) (size / MemorySnapshot.PAGE_BYTES)];

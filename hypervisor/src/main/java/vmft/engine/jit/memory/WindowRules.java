@@ -19,6 +19,7 @@ public final class WindowRules {
 
   private static volatile boolean sharesProcess = true;
   private static volatile boolean lacksMappings;
+  private static volatile boolean lacksHugePages;
 
   private WindowRules() {}
 
@@ -56,6 +57,16 @@ public final class WindowRules {
       return Optional.of("the host's processor or kernel");
     }
     return HostLimits.HERE.againstWindows().or(() -> Optional.ofNullable(turnedOffBecauseOf));
+  }
+
+  /** The host has refused huge pages for the file that should hold a machine's RAM. */
+  static void lackHugePages() {
+    lacksHugePages = true;
+  }
+
+  /** The {@link #ban}, or what has kept a machine of this process from having windows. */
+  public static Optional<String> knownObstacle() {
+    return ban().or(() -> Optional.of(HostLimits.HERE).filter(it -> lacksHugePages).map(HostLimits::againstHugePages));
   }
 
   /** One program has used up the budget of mappings. */
@@ -96,9 +107,12 @@ public final class WindowRules {
   private static Optional<String> probe() {
     Ram ram = new Ram(0, NativeMemory.HUGE_PAGE, true);
     ram.free();
-    return ram.isFile() && HostMmu.handlesFaults()
+    if (!ram.isFile()) {
+      return knownObstacle();
+    }
+    return HostMmu.handlesFaults()
         ? Optional.empty()
-        : Optional.of("the host's kernel, which has to be Linux 6.1 or later");
+        : Optional.of("the host, which does not let vmft handle page faults");
   }
 
   /** Null if windows are banned. */

@@ -117,6 +117,18 @@ public final class HostLimits {
         : strict ? Optional.of(STRICT) : Optional.empty();
   }
 
+  /** Why Linux has refused huge pages for a file in memory; it continues "because of". */
+  public String againstHugePages() {
+    if (number(lines("proc/self/status"), "THP_enabled:") == 0) {
+      return "the process that has started vmft, which has turned huge pages off (PR_SET_THP_DISABLE)";
+    }
+    String setting = "sys/kernel/mm/transparent_hugepage/shmem_enabled";
+    if (String.join("", lines(setting)).contains("[deny]")) {
+      return "'deny' in /%s; as root, write 'never' there".formatted(setting);
+    }
+    return "the host's kernel, which has to be Linux 6.1 or later, with huge pages for files in memory";
+  }
+
   /**
    * @param writable whether the memory is private and writable, and not only addresses
    * @throws EngineUnavailableException if a mapping of this size would leave the JVM too little

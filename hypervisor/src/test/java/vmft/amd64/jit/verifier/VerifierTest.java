@@ -110,6 +110,7 @@ class VerifierTest {
     "division without a guard, 498bc1 48f7f6, has no guard",
     "signed division with the unsigned guard, 4839f2 73fb 498bc1 48f7fe, has no guard",
     "x87 without the guest's state, d9e8, uses the host's x87 unit",
+    "x87 with a loan for MMX, 488b4530 4883b8b804000001 72f0 d9e8, uses the host's x87 unit",
     "jump into an instruction, 7401 b80f050000, leads to no instruction",
     "jump out of the code, e900000100, leads to no instruction",
     "jump into a check, 7406 READ 488b0e, bypasses a check",
