@@ -109,13 +109,27 @@ final class ServiceUpdate {
   private Result use(GuestBuilder builder, Draft draft) throws IOException, InterruptedException {
     findRunning();
     List<String> reasons = running.isPresent() ? reasonsToBoot(draft, running.get()) : List.of();
+    running.ifPresent(it -> nameDroppedOptions(draft, it));
     if (running.isPresent() && reasons.isEmpty()) {
       return update(builder, draft, running.get());
     } else if (up.upOptions().isDry()) {
+      draft.requireImage();
       return showBoot(running.isPresent() ? reasons : List.of("its services"));
     }
     up.machine().useGuest(builder.build(draft, GuestBuilder.Defaults.USUAL));
     return Result.BUILT;
+  }
+
+  private void nameDroppedOptions(Draft draft, RunningServices services) {
+    if (!draft.application().routed() && !up.service().isAmendment()) {
+      services.state().recipe().flatMap(Recipe::parse)
+          .map(it -> String.join(", ", it.missingIn(draft.application().service(Application.ONLY))))
+          .filter(it -> !it.isEmpty())
+          .ifPresent(
+              it ->
+                  up.notes().accept(
+                      "WARNING: these options describe the whole service, so %s loses %s.".formatted(name, Names.printable(it))));
+    }
   }
 
   /** Also sets {@link #next}. */
@@ -160,14 +174,6 @@ final class ServiceUpdate {
               "%s keeps its kernel and runtime. To boot it with new ones, add --refresh."
                   .formatted(name));
     }
-    if (up.upOptions().isDry()) {
-      up.command().println("%s would not boot: %s.".formatted(name, changes));
-      return Result.SHOWN;
-    } else if (isSame) {
-      sendRuntime(builder, draft, services, 0);
-      services.describe(next.with(Setting.SERVICES, draft.imageNames()));
-      return Result.UNCHANGED;
-    }
     Map<String, Path> missing = new LinkedHashMap<>();
     long bytes = 0;
     for (String key : version.parts()) {
@@ -177,6 +183,15 @@ final class ServiceUpdate {
       }
     }
     requireRoom(services, bytes);
+    if (up.upOptions().isDry()) {
+      up.command().println("%s would not boot: %s.".formatted(name, changes));
+      return Result.SHOWN;
+    } else if (isSame) {
+      up.notes().accept("%s needs no update: %s.".formatted(name, changes));
+      sendRuntime(builder, draft, services, 0);
+      services.describe(next.with(Setting.SERVICES, draft.imageNames()));
+      return Result.UNCHANGED;
+    }
     sendRuntime(builder, draft, services, bytes);
     up.notes()
         .accept("Updating %s with %,d kB of new files: %s.".formatted(name, bytes / 1000, changes));

@@ -265,6 +265,10 @@ public record RunningServices(
             .filter(it -> !it.isEmpty())
             .map(it -> blueprint.with(Setting.PUBLISH, it))
             .orElse(blueprint);
+    progress.accept(
+        state.digest().isPresent()
+            ? "Undoing the last update of the services. Options of the machine, such as --memory, stay."
+            : "Undoing the last update, which has failed or is incomplete.");
     begin(Optional.empty(), next);
     finish(next);
     return true;

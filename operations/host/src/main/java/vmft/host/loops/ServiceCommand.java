@@ -185,7 +185,7 @@ public final class ServiceCommand {
         .then(
             done -> {
               context.note(
-                  "Stopping its services. If this command is interrupted now, %s %s.",
+                  "Stopping its services. If this command is interrupted once they end, %s %s.",
                   name, hostsFinish ? "boots by itself" : "stays off until you repeat it");
               return powerOff();
             })

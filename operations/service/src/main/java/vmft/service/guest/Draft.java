@@ -79,6 +79,11 @@ public final class Draft {
     return images.values().stream().anyMatch(it -> it.processor() != processor);
   }
 
+  /** Refuses a draft that has only what a running guest keeps, and so cannot become a new guest. */
+  public void requireImage() {
+    var unused = runtime();
+  }
+
   RuntimeFolder runtime() {
     return runtime.orElseThrow(Draft::lacksImage);
   }
@@ -93,7 +98,7 @@ public final class Draft {
 
   private static VmftException lacksImage() {
     return VmftException.badInput(
-        "this change needs a boot with the image; add --refresh, or repeat all options of the service");
+        "this change needs a boot with the image; change the service and the machine in separate commands, or repeat all options of the service");
   }
 
   /**

@@ -1,5 +1,6 @@
 package vmft.service.guest;
 
+import java.util.ArrayList;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -139,6 +140,21 @@ public record Recipe(
             check.restored(),
             startsFirst)
         .withSysctls(sysctls);
+  }
+
+  /** The options of this service that another one lacks, in the operator's words. */
+  public List<String> missingIn(Service next) {
+    List<String> missing = new ArrayList<>();
+    new TreeMap<>(start.environment).keySet().stream()
+        .filter(it -> !next.launch().environment().containsKey(it))
+        .forEach(it -> missing.add("--env " + it));
+    copies.stream()
+        .filter(copy -> next.mounts().stream().noneMatch(it -> it.target().equals(copy.target)))
+        .forEach(it -> missing.add("--copy to " + it.target));
+    if (startsFirst && !next.lifecycle().startsFirst()) {
+      missing.add("--update-order start-first");
+    }
+    return missing;
   }
 
   /** Its source as the machine's description names it, which the guest cannot forge. */
