@@ -29,6 +29,8 @@ class SlowPathsTest {
     "d9e8 d93f d92f dfe0 9b db5f10, 1f80, a conversion with its own rounding",
     "d9e8 d9eb d9f8 dfe9 dde0 ddd8, 1f80, a remainder and comparisons",
     "0f6f07 0ff6c1 0f7ec0 0f77, 1f80, MMX",
+    "4889fe 57 a4 aa 5f, 1f80, string instructions without rep",
+    "50 8f4708, 1f80, a pop into memory",
     "c5f576c9 c4e275900497, 1f80, a gather",
     "c5fe6f07 c5fd74c1 c5fdd7c0, 1900, memcpy and strlen with unmasked exceptions",
     "f20f5807 660f2ec1 f20f2cc0 c5fd59c0, 1900, arithmetic with unmasked exceptions"

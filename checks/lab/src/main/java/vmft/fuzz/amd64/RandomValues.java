@@ -73,7 +73,10 @@ final class RandomValues {
   }
 
   int mxcsr() {
-    return oneIn(6) ? below(1 << 16) : Bits.MXCSR_MASKS | (oneIn(2) ? 0 : below(1 << 16));
+    int usuallyMasked = 0x1900; // SBCL and Free Pascal unmask the other three
+    return oneIn(4)
+        ? below(1 << 16) | (oneIn(2) ? usuallyMasked : 0)
+        : Bits.MXCSR_MASKS | (oneIn(2) ? 0 : below(1 << 16));
   }
 
   /** Random registers of a program. No exception of x87 is pending. */

@@ -68,6 +68,9 @@ final class BasicCode {
         pushRax(() -> Stubs.composeFlags(x, RAX));
       }
       case Code.POP_R64 -> pop(Emitter.number(op.instruction.getOp0Register()));
+      case Code.POP_RM64 -> {
+        return popIntoMemory(op);
+      }
       case Code.LEAVEQ -> leave();
       case Code.DIV_RM32, Code.DIV_RM64, Code.IDIV_RM32, Code.IDIV_RM64 -> divide(op);
       case Code.PAUSE -> {
@@ -132,6 +135,25 @@ final class BasicCode {
     e.add(Emitter.STACK, Long.BYTES);
     e.storeGuest(guest, destination(guest));
     memory.changed(1 << guest);
+  }
+
+  /** SBCL begins each function with this. An address with rsp would be that after the pop. */
+  private boolean popIntoMemory(Op op) {
+    if (op.memory == Op.NONE || Register.getFullRegister(op.instruction.getMemoryBase()) == Register.RSP) {
+      return false;
+    }
+    block.mayAccess();
+    block.access(MOV, true, RAX, memory.word(RSP, 0, false));
+    x.memory(STORE, RAX, RBP, Context.TEMPORARY);
+    Address target = memory.operand(op, true);
+    if (target.base() == RAX) {
+      e.addToDelta(RAX);
+      target = Address.IN_RSI;
+    }
+    x.memory(MOV, RAX, RBP, Context.TEMPORARY);
+    block.access(STORE, true, RAX, target);
+    e.add(Emitter.STACK, Long.BYTES);
+    return true;
   }
 
   private void leave() {

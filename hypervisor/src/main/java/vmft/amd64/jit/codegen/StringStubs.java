@@ -28,7 +28,7 @@ import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.platform.X86Assembler;
 
 /**
- * Subroutines for {@code rep movs} and {@code rep stos} that go upwards and end in the pages in
+ * Subroutines for {@code movs} and {@code stos}, with or without {@code rep}, that go upwards and end in the pages in
  * which they start. Each returns with ZF set if it has done the work, and has changed no register
  * of the guest otherwise.
  */
@@ -36,7 +36,7 @@ final class StringStubs {
   private static final int SOURCE = Emitter.usualHomes()[RSI];
 
   /** By {@link #index}. */
-  private final int[] positions = new int[8];
+  private final int[] positions = new int[16];
 
   private final Emitter e;
   private final X86Assembler x;
@@ -51,13 +51,16 @@ final class StringStubs {
     returns = x.position();
     x.ret();
     for (int shift = 0; shift < 4; shift++) {
-      positions[index(false, shift)] = write(false, shift);
-      positions[index(true, shift)] = write(true, shift);
+      for (boolean moves : new boolean[] {false, true}) {
+        int repeated = write(moves, shift);
+        positions[index(moves, true, shift)] = repeated;
+        positions[index(moves, false, shift)] = writeOnce(repeated);
+      }
     }
   }
 
-  private static int index(boolean moves, int shift) {
-    return 2 * shift + (moves ? 1 : 0);
+  private static int index(boolean moves, boolean repeats, int shift) {
+    return 4 * shift + (moves ? 2 : 0) + (repeats ? 1 : 0);
   }
 
   /** The subroutine for an instruction; 0 if there is none. */
@@ -65,9 +68,20 @@ final class StringStubs {
     Instruction i = op.instruction;
     boolean moves = i.getOp1Kind() == OpKind.MEMORY_SEG_RSI && !i.hasSegmentPrefix();
     boolean stores = i.getOp1Kind() == OpKind.REGISTER && i.getOp1Register() != Register.DX;
-    return i.getRepPrefix() && i.getOp0Kind() == OpKind.MEMORY_ESRDI && (moves || stores)
-        ? positions[index(moves, Integer.numberOfTrailingZeros(op.size))]
+    return !i.getRepnePrefix() && i.getOp0Kind() == OpKind.MEMORY_ESRDI && (moves || stores)
+        ? positions[index(moves, i.getRepPrefix(), Integer.numberOfTrailingZeros(op.size))]
         : 0;
+  }
+
+  /** musl's {@code memcpy} moves its first and last bytes one by one. */
+  private int writeOnce(int repeated) {
+    int start = x.position();
+    x.push(RCX);
+    x.load(RCX, 1);
+    x.call(repeated);
+    x.pop(RCX);
+    x.ret();
+    return start;
   }
 
   /**

@@ -1,5 +1,7 @@
 package vmft.amd64.jit.codegen;
 
+import vmft.amd64.jit.codegen.VectorStubs.Sign;
+import vmft.amd64.jit.isa.InstructionSet;
 import static vmft.engine.jit.platform.X86Assembler.LEA;
 import static vmft.engine.jit.platform.X86Assembler.MOV;
 import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
@@ -91,6 +93,11 @@ final class VectorCode {
 
   /** The host computes with all exceptions masked. The result counts only if the check passes. */
   private void computeAndCheck(Op op) {
+    String name = InstructionSet.nameOf(op.mnemonic);
+    boolean isScalar = name.endsWith("ss") || name.endsWith("sd") || name.endsWith("si");
+    if (!isScalar) {
+      x.call(block.stubs.vectors.beforePacked);
+    }
     if (op.memory != Op.NONE) {
       memory.operand(op, false);
     }
@@ -99,12 +106,12 @@ final class VectorCode {
       Instruction intoRax = HostCode.plain(op, Address.IN_RSI);
       intoRax.setOp0Register(HostCode.name(RAX, op.sizeOf(0)));
       e.encode(intoRax);
-      checkKeepingRax();
+      checkKeepingRax(Sign.INTEGER);
       e.storeGuest(Emitter.number(target), RAX);
     } else if (op.flagsWritten() != 0) { // a comparison, which clears OF
       e.encode(HostCode.plain(op, Address.IN_RSI));
       x.put(0x9f); // lahf
-      checkKeepingRax();
+      checkKeepingRax(Sign.UNORDERED);
       Flags.storeWithoutOverflow(x);
     } else {
       // An instruction of AVX also changes the upper half.
@@ -112,7 +119,12 @@ final class VectorCode {
       int whole = isAvx ? Register.YMM0 + Register.getNumber(target) : target;
       keep(whole, true);
       host.write(op, Address.IN_RSI);
-      x.call(block.stubs.vectors.checkExceptions);
+      if (isScalar) {
+        int move = isAvx ? Code.VEX_VMOVQ_RM64_XMM : Code.MOVQ_RM64_XMM;
+        e.encode(Instruction.create(move, new ICRegister(Register.RAX), new ICRegister(target)));
+      }
+      VectorStubs stubs = block.stubs.vectors;
+      x.call(isScalar ? stubs.afterScalar[signInResult(name).ordinal()] : stubs.afterPacked);
       int site = x.jumpIf(NOT_EQUAL);
       int exit = block.exit(Exit.INTERPRET, 0);
       block.later(
@@ -124,9 +136,16 @@ final class VectorCode {
     }
   }
 
-  private void checkKeepingRax() {
+  private static Sign signInResult(String name) {
+    if (name.contains("min") || name.contains("max") || name.contains("cmp")) {
+      return Sign.NONE;
+    }
+    return name.endsWith("sd") ? Sign.DOUBLE : Sign.SINGLE;
+  }
+
+  private void checkKeepingRax(Sign sign) {
     x.memory(STORE, RAX, RBP, Context.TEMPORARY);
-    x.call(block.stubs.vectors.checkExceptions);
+    x.call(block.stubs.vectors.afterScalar[sign.ordinal()]);
     block.exitIf(NOT_EQUAL, Exit.INTERPRET, 0);
     x.memory(MOV, RAX, RBP, Context.TEMPORARY);
   }

@@ -49,11 +49,48 @@ final class VectorStubs {
   private static final int MASKS_SHIFT = 7;
   private static final int UNDERFLOW = 0x10;
 
+  /** Denormal operand, underflow and inexact result, which leave no sign in the result. */
+  private static final int INVISIBLE = 0x32;
+
+  /**
+   * What shows in rax that an instruction may have raised an invalid operation, a division by zero or
+   * an overflow (Intel SDM 1, "Floating-Point Exception Conditions", the masked responses). Reading
+   * MXCSR takes many cycles, so the check after a scalar instruction looks there first.
+   */
+  enum Sign {
+    /** The upper half of a double that is infinite, NaN, or has the largest finite exponent. */
+    DOUBLE(0x7fe0_0000, true),
+    SINGLE(0x7f00_0000, true),
+
+    /** PF, as {@code lahf} gives it. */
+    UNORDERED(Bits.PF << Byte.SIZE, true),
+
+    /** The low bits of the least integer. */
+    INTEGER(Integer.MAX_VALUE, false),
+
+    /** The instruction is scalar, but its result tells nothing. */
+    NONE(0, false);
+
+    private final int bits;
+    private final boolean areSet;
+
+    Sign(int bits, boolean areSet) {
+      this.bits = bits;
+      this.areSet = areSet;
+    }
+  }
+
+  /** Copies the host's MXCSR to {@link Cpu#MXCSR_BEFORE}. Changes only rax. */
+  final int beforePacked;
+
   /**
    * Checks that the last instruction has raised no exception that the guest has unmasked. If it has,
-   * the host's MXCSR gets its earlier value back.
+   * the host's MXCSR gets its earlier value back, because other elements may have set other flags.
    */
-  final int checkExceptions;
+  final int afterPacked;
+
+  /** By {@link Sign}: the same check after a scalar instruction. */
+  final int[] afterScalar = new int[Sign.values().length];
 
   /** By {@link #index}. */
   private final int[] gathers = new int[Long.BYTES << 2];
@@ -64,7 +101,14 @@ final class VectorStubs {
   VectorStubs(Emitter e) {
     this.e = e;
     this.x = e.x;
-    checkExceptions = writeCheck();
+    beforePacked = x.position();
+    x.memory(MOV, RAX, RBP, Context.CPU);
+    x.storeMxcsr(RAX, Cpu.MXCSR_BEFORE);
+    x.ret();
+    afterPacked = writeAfterPacked();
+    for (Sign sign : Sign.values()) {
+      afterScalar[sign.ordinal()] = writeAfterScalar(sign);
+    }
     for (int size = Integer.BYTES; size <= Long.BYTES; size *= 2) {
       for (int indexSize = Integer.BYTES; indexSize <= Long.BYTES; indexSize *= 2) {
         int most = YMM_BYTES / Math.max(size, indexSize);
@@ -118,17 +162,48 @@ final class VectorStubs {
     return start;
   }
 
-  private int writeCheck() {
+  private int writeAfterPacked() {
     int start = x.position();
-    x.memory(MOV, RAX, RBP, Context.CPU);
-    x.storeMxcsr(RAX, Cpu.MXCSR_AFTER);
-    x.memory(MOV, false, RSI, RAX, Cpu.MXCSR_AFTER);
-    x.memory(TEST, false, RSI, RAX, Cpu.MXCSR_TRAPS);
+    testFlags();
     int raised = x.jumpIf(NOT_EQUAL);
     x.memory(STORE, false, RSI, RAX, Cpu.MXCSR_BEFORE);
     x.ret();
     x.bind(raised);
     x.loadMxcsr(RAX, Cpu.MXCSR_BEFORE);
+    x.ret();
+    return start;
+  }
+
+  /** Loads the host's MXCSR into esi, and sets ZF if it has no unmasked exception. */
+  private void testFlags() {
+    x.memory(MOV, RAX, RBP, Context.CPU);
+    x.storeMxcsr(RAX, Cpu.MXCSR_AFTER);
+    x.memory(MOV, false, RSI, RAX, Cpu.MXCSR_AFTER);
+    x.memory(TEST, false, RSI, RAX, Cpu.MXCSR_TRAPS);
+  }
+
+  /**
+   * While an invisible exception is unmasked, each check reads MXCSR, and so keeps {@link
+   * Cpu#MXCSR_BEFORE} exact. Otherwise the host has set only flags that the interpreter will set, too.
+   */
+  private int writeAfterScalar(Sign sign) {
+    int start = x.position();
+    x.memory(MOV, RSI, RBP, Context.CPU);
+    x.memory(0xf6, false, 0, RSI, Cpu.MXCSR_TRAPS); // test
+    x.put(INVISIBLE);
+    x.jumpIf(NOT_EQUAL, afterPacked);
+    if (sign == Sign.DOUBLE) {
+      x.shift(SHR, true, RAX, Integer.SIZE);
+    }
+    if (sign.areSet) {
+      x.unary(NOT, false, RAX);
+    }
+    x.immediate(AND_I, false, RAX, sign.bits);
+    int shows = x.jumpIf(EQUAL);
+    x.registers(XOR, false, RAX, RAX);
+    x.ret();
+    x.bind(shows);
+    testFlags();
     x.ret();
     return start;
   }
