@@ -1,10 +1,10 @@
 package vmft.trace;
 
-import vmft.core.Processor;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.nio.ByteBuffer;
+import vmft.core.Processor;
 import vmft.log.IdentityCodec;
 import vmft.log.MachineIdentity;
 import vmft.log.MalformedDataException;
@@ -51,7 +51,11 @@ public record TraceHeader(
 
   /** The header of a trace that this host writes. */
   public TraceHeader(
-      String vmftVersion, MachineIdentity identity, Role role, long startedAtMillis, String guestFiles) {
+      String vmftVersion,
+      MachineIdentity identity,
+      Role role,
+      long startedAtMillis,
+      String guestFiles) {
     this(vmftVersion, identity, role, startedAtMillis, guestFiles, Processor.name());
   }
 
@@ -107,6 +111,7 @@ public record TraceHeader(
         IdentityCodec.decode(header.getPairing()),
         role,
         header.getStartedAtMillis(),
-        header.getGuestFiles(), header.getProcessor());
+        header.getGuestFiles(),
+        header.getProcessor());
   }
 }

@@ -104,8 +104,8 @@ final class FuzzCommand extends Subcommand {
             });
     Timer watchdog = new Timer(true);
     try (Amd64Fuzzer fuzzer = hostile ? new HostileFuzzer() : new UserFuzzer()) {
-      int status = search(
-          first, next -> watch(fuzzer, next, watchdog), fuzzer::executed, fuzzer::untried);
+      int status =
+          search(first, next -> watch(fuzzer, next, watchdog), fuzzer::executed, fuzzer::untried);
       fuzzer.remarks().forEach(this::println);
       return status;
     } finally {

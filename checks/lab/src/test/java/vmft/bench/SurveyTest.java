@@ -14,9 +14,9 @@ import vmft.cli.JavaCommand;
 import vmft.setup.Guests;
 
 /**
- * Runs the programs of {@code guest-images/linux/workloads/survey} natively and in an amd64 machine,
- * and prints the ratios of their CPU times. A slow program gets its cause from the engine. {@code
- * -Dvmft.programs=NAME,NAME} selects some.
+ * Runs the programs of {@code guest-images/linux/workloads/survey} natively and in an amd64
+ * machine, and prints the ratios of their CPU times. A slow program gets its cause from the engine.
+ * {@code -Dvmft.programs=NAME,NAME} selects some.
  */
 @Tag("campaign")
 class SurveyTest {

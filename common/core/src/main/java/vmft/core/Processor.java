@@ -1,13 +1,13 @@
 package vmft.core;
 
-import java.util.HashMap;
-import java.util.Map;
-import java.util.List;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** The host's processor. It executes the instructions of amd64 guests, so reports name it. */
@@ -22,7 +22,8 @@ public final class Processor {
   }
 
   private static String read() {
-    try (Stream<String> lines = Files.lines(Path.of("/proc/cpuinfo"), StandardCharsets.ISO_8859_1)) {
+    try (Stream<String> lines =
+        Files.lines(Path.of("/proc/cpuinfo"), StandardCharsets.ISO_8859_1)) {
       return describe(lines.takeWhile(line -> !line.isEmpty()).toList());
     } catch (IOException | UncheckedIOException e) {
       return describe(List.of());

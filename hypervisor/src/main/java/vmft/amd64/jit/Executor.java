@@ -1,6 +1,5 @@
 package vmft.amd64.jit;
 
-import vmft.amd64.jit.memory.X87Loan;
 import com.github.icedland.iced.x86.Mnemonic;
 import vmft.amd64.Bits;
 import vmft.amd64.LocalApic;
@@ -20,6 +19,7 @@ import vmft.amd64.jit.memory.Contexts;
 import vmft.amd64.jit.memory.Cpu;
 import vmft.amd64.jit.memory.Fault;
 import vmft.amd64.jit.memory.Mmu;
+import vmft.amd64.jit.memory.X87Loan;
 import vmft.engine.jit.Observer;
 import vmft.engine.jit.memory.Payoff;
 
@@ -85,7 +85,8 @@ final class Executor {
 
   final SlowPaths slowPaths = new SlowPaths(System.nanoTime());
 
-  // Of a step that is timed: when and how generated code has returned, and what the interpreter has executed
+  // Of a step that is timed: when and how generated code has returned, and what the interpreter has
+  // executed
   private boolean isTimed;
   private long returnedAt;
   private Exit timedExit;
@@ -352,7 +353,9 @@ final class Executor {
     return Outcome.INTERPRETED;
   }
 
-  /** Lets an instruction start over with the loan that it needs, if the guest's masks allow that. */
+  /**
+   * Lets an instruction start over with the loan that it needs, if the guest's masks allow that.
+   */
   private Outcome lend(int exit) {
     loan = X87Loan.of(exits.detail(exit));
     return interpreter.x87.possibleLoan().covers(loan)

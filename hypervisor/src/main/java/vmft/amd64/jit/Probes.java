@@ -91,7 +91,8 @@ final class Probes implements AutoCloseable {
     List<Probe> probes = new ArrayList<>();
     Starts starts = null;
     try (InputStream file = Probes.class.getResourceAsStream("probes.txt")) {
-      for (String line : new String(file.readAllBytes(), StandardCharsets.US_ASCII).lines().toList()) {
+      for (String line :
+          new String(file.readAllBytes(), StandardCharsets.US_ASCII).lines().toList()) {
         if (line.startsWith("[")) {
           starts = Starts.valueOf(line.substring(1, line.length() - 1));
         } else if (!line.isEmpty() && !line.startsWith("#") && groups.contains(starts)) {

@@ -1,26 +1,13 @@
 package vmft.amd64.jit;
 
-import vmft.amd64.jit.Probes.Starts;
-import vmft.amd64.jit.Probes.Probe;
-import vmft.amd64.jit.Amd64Engine.Tuning;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.IntStream;
-import java.util.zip.CRC32;
-import vmft.amd64.Amd64State;
-import vmft.amd64.Bits;
-import vmft.amd64.NoDevices;
-import vmft.amd64.PageEntry;
-import vmft.amd64.Reg;
+import vmft.amd64.jit.Amd64Engine.Tuning;
+import vmft.amd64.jit.Probes.Probe;
+import vmft.amd64.jit.Probes.Starts;
 import vmft.amd64.jit.codegen.HostModel;
-import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.TranslatingEngine;
 import vmft.engine.jit.platform.X86Assembler;
 

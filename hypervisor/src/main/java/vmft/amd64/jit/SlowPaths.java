@@ -1,6 +1,5 @@
 package vmft.amd64.jit;
 
-import vmft.amd64.jit.isa.InstructionSet;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -9,12 +8,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import vmft.amd64.jit.codegen.Exit;
+import vmft.amd64.jit.isa.InstructionSet;
 import vmft.amd64.jit.isa.InstructionSet.Kind;
 import vmft.amd64.jit.isa.Op;
 
 /**
- * Measures the time that an engine spends outside generated code, by its cause. It times a sample of
- * the executor's steps. The guest cannot notice that.
+ * Measures the time that an engine spends outside generated code, by its cause. It times a sample
+ * of the executor's steps. The guest cannot notice that.
  */
 public final class SlowPaths {
   /** One step in so many is timed. A prime, so that no loop of the guest keeps step with it. */
@@ -142,18 +142,20 @@ public final class SlowPaths {
     long slowNanos = causes.stream().mapToLong(Map.Entry::getValue).sum();
     boolean isSlow = 2 * slowNanos > busyNanos && 4 * busyNanos > now - periodStart;
     ownWarning =
-            isSlow
-                ? Optional.of(
-                    "the guest spends %d %% of its time in slow paths, most of all on %s; see docs/internals/ENGINE.md#slow-paths"
-                        .formatted(100 * slowNanos / busyNanos, causes.get(0).getKey()))
-                : Optional.empty();
+        isSlow
+            ? Optional.of(
+                "the guest spends %d %% of its time in slow paths, most of all on %s; see docs/internals/ENGINE.md#slow-paths"
+                    .formatted(100 * slowNanos / busyNanos, causes.get(0).getKey()))
+            : Optional.empty();
     latest = new Warning(ownWarning, now);
     if (PRINTS) {
       System.err.println(
           causes.stream()
               .limit(PRINTED_CAUSES)
               .map(it -> "; %d ms %s".formatted(it.getValue() / 1_000_000, it.getKey()))
-              .collect(Collectors.joining("", "slow paths: " + busyNanos / 1_000_000 + " ms in all", "")));
+              .collect(
+                  Collectors.joining(
+                      "", "slow paths: " + busyNanos / 1_000_000 + " ms in all", "")));
     }
     nanosByCause.clear();
     busyNanos = 0;

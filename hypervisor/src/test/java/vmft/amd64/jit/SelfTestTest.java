@@ -1,11 +1,11 @@
 package vmft.amd64.jit;
 
-import vmft.amd64.jit.Probes.Starts;
-import vmft.amd64.jit.Amd64Engine.Tuning;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
+import vmft.amd64.jit.Amd64Engine.Tuning;
+import vmft.amd64.jit.Probes.Starts;
 import vmft.amd64.jit.codegen.HostModel;
 import vmft.engine.jit.TranslatingEngine;
 

@@ -1,7 +1,5 @@
 package vmft.cli;
 
-import vmft.amd64.jit.SelfTest;
-import vmft.core.Processor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -11,8 +9,10 @@ import java.util.Locale;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import vmft.amd64.jit.SelfTest;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
+import vmft.core.Processor;
 import vmft.core.Program;
 import vmft.engine.EngineUnavailableException;
 import vmft.engine.jit.memory.WindowRules;
@@ -49,7 +49,9 @@ final class DoctorCommand extends Subcommand {
     print(
         noAmd64.isEmpty() ? "ok" : "limited",
         "amd64",
-        noAmd64.map(why -> "this host " + why).orElse("the processor passes the self-test") + ": " + Processor.name());
+        noAmd64.map(why -> "this host " + why).orElse("the processor passes the self-test")
+            + ": "
+            + Processor.name());
     boolean hasGuests = guests(); // reports even if the engine is missing
     boolean hostsAreWell = ThisHost.list(tls.settings()).map(this::hosts).orElse(true);
     if (!hasEngine || !hasGuests) {
@@ -75,7 +77,11 @@ final class DoctorCommand extends Subcommand {
     try (Machine machine = Engine.DEFAULT.machine(MachineConfig.DEFAULT, GuestImage.EMPTY, null)) {
       String slow =
           WindowRules.obstacle()
-              .or(() -> Engine.obstacleTo(Architecture.AMD64).isEmpty() ? SelfTest.obstacleToWindows() : Optional.empty())
+              .or(
+                  () ->
+                      Engine.obstacleTo(Architecture.AMD64).isEmpty()
+                          ? SelfTest.obstacleToWindows()
+                          : Optional.empty())
               .map(WindowRules::warning)
               .or(WindowRules::lowLimit)
               .filter(it -> Engine.DEFAULT == Engine.JIT)

@@ -122,13 +122,18 @@ final class ServiceUpdate {
 
   private void nameDroppedOptions(Draft draft, RunningServices services) {
     if (!draft.application().routed() && !up.service().isAmendment()) {
-      services.state().recipe().flatMap(Recipe::parse)
+      services
+          .state()
+          .recipe()
+          .flatMap(Recipe::parse)
           .map(it -> String.join(", ", it.missingIn(draft.application().service(Application.ONLY))))
           .filter(it -> !it.isEmpty())
           .ifPresent(
               it ->
-                  up.notes().accept(
-                      "WARNING: these options describe the whole service, so %s loses %s.".formatted(name, Names.printable(it))));
+                  up.notes()
+                      .accept(
+                          "WARNING: these options describe the whole service, so %s loses %s."
+                              .formatted(name, Names.printable(it))));
     }
   }
 

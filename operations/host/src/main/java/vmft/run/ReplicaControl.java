@@ -1,6 +1,5 @@
 package vmft.run;
 
-import vmft.amd64.jit.SlowPaths;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayInputStream;
@@ -25,6 +24,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import vmft.amd64.jit.SlowPaths;
 import vmft.channel.HostAndPort;
 import vmft.channel.ReplicaId;
 import vmft.channel.netty.Responder;
@@ -399,7 +399,10 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     boolean generatesCode = Engine.of(machine.engine()).here() == Engine.JIT;
     Optional<String> ban = generatesCode ? WindowRules.knownObstacle() : Optional.empty();
     return Stream.of(
-            ban.map(WindowRules::warning), WindowRules.shortage(), SlowPaths.warning().filter(it -> generatesCode), HostLimits.HERE.cgroupWarning())
+            ban.map(WindowRules::warning),
+            WindowRules.shortage(),
+            SlowPaths.warning().filter(it -> generatesCode),
+            HostLimits.HERE.cgroupWarning())
         .flatMap(Optional::stream)
         .toList();
   }

@@ -1,6 +1,5 @@
 package vmft.fuzz.amd64;
 
-import vmft.fuzz.amd64.Waivers.Rule;
 import static vmft.fuzz.amd64.NativeProcessor.RETIRED;
 
 import com.github.icedland.iced.x86.Code;
@@ -21,6 +20,7 @@ import vmft.amd64.Reg;
 import vmft.amd64.jit.memory.Fault;
 import vmft.amd64.jit.verifier.Iced;
 import vmft.fuzz.amd64.NativeProcessor.Result;
+import vmft.fuzz.amd64.Waivers.Rule;
 
 /**
  * Where the machine may differ from a real processor: in what the manuals leave open. Each rule
@@ -90,8 +90,8 @@ final class Leeway {
     return counted(
         Rule.MISSING_INSTRUCTION,
         INTEL_NOPS.get(instruction.getCode())
-        && machine.vector() == RETIRED
-        && real.vector() == Fault.INVALID_OPCODE);
+            && machine.vector() == RETIRED
+            && real.vector() == Fault.INVALID_OPCODE);
   }
 
   private boolean counted(Rule rule, boolean applies) {
@@ -103,7 +103,8 @@ final class Leeway {
 
   /** Whether the results cannot be compared. */
   boolean isOpen() {
-    return counted(Rule.OPEN_RESULT, isUndefined()) || counted(Rule.PASSED_DENORMAL, underflowsOnAmd());
+    return counted(Rule.OPEN_RESULT, isUndefined())
+        || counted(Rule.PASSED_DENORMAL, underflowsOnAmd());
   }
 
   /** Whether the processor has raised an underflow for a denormal that Intel's leave as it is. */

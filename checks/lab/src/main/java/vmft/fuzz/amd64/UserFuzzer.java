@@ -70,7 +70,8 @@ public final class UserFuzzer implements Amd64Fuzzer {
     String difference = program.grow();
     executed += engine.count();
     if (difference.isEmpty() && !waivers.excesses().isEmpty()) {
-      return "too many differences from the processor are waived: " + String.join("; ", waivers.excesses());
+      return "too many differences from the processor are waived: "
+          + String.join("; ", waivers.excesses());
     }
     difference = difference.isEmpty() ? variants.compare(program.episodes(), seed) : difference;
     return difference.isEmpty()

@@ -46,8 +46,11 @@ final class Waivers {
   /** A line for each rule that is above its limit. */
   List<String> excesses() {
     return Arrays.stream(Rule.values())
-        .filter(it -> comparisons >= ENOUGH && 1000 * counts[it.ordinal()] > it.perMille * comparisons)
-        .map(it -> "%s, expected at most %d".formatted(describe(it), it.perMille * comparisons / 1000))
+        .filter(
+            it -> comparisons >= ENOUGH && 1000 * counts[it.ordinal()] > it.perMille * comparisons)
+        .map(
+            it ->
+                "%s, expected at most %d".formatted(describe(it), it.perMille * comparisons / 1000))
         .toList();
   }
 

@@ -1,8 +1,5 @@
 package vmft.fuzz.amd64;
 
-import vmft.amd64.jit.verifier.Iced;
-import java.util.BitSet;
-import vmft.amd64.jit.isa.X87;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -15,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
@@ -29,6 +27,8 @@ import vmft.amd64.Reg;
 import vmft.amd64.jit.Amd64Engine;
 import vmft.amd64.jit.Amd64Engine.Tuning;
 import vmft.amd64.jit.codegen.HostModel;
+import vmft.amd64.jit.isa.X87;
+import vmft.amd64.jit.verifier.Iced;
 import vmft.core.Processor;
 
 /**
@@ -151,7 +151,8 @@ class PinnedResultsTest {
       return start;
     }
     long control = values.bits() & X87.CONTROL_BITS | X87.CONTROL_SET;
-    long status = values.bits() & ~ERROR_SUMMARY & 0xffff & (values.oneIn(3) ? -1 : ~X87.EXCEPTIONS);
+    long status =
+        values.bits() & ~ERROR_SUMMARY & 0xffff & (values.oneIn(3) ? -1 : ~X87.EXCEPTIONS);
     return start
         .with(Reg.FCW, control)
         .with(Reg.FSW, (status & ~control & X87.EXCEPTIONS) == 0 ? status : status | ERROR_SUMMARY)

@@ -139,7 +139,8 @@ final class BasicCode {
 
   /** SBCL begins each function with this. An address with rsp would be that after the pop. */
   private boolean popIntoMemory(Op op) {
-    if (op.memory == Op.NONE || Register.getFullRegister(op.instruction.getMemoryBase()) == Register.RSP) {
+    if (op.memory == Op.NONE
+        || Register.getFullRegister(op.instruction.getMemoryBase()) == Register.RSP) {
       return false;
     }
     block.mayAccess();

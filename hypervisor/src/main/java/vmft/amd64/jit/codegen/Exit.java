@@ -1,6 +1,7 @@
 package vmft.amd64.jit.codegen;
 
 import vmft.amd64.jit.memory.X87Loan;
+
 /** The reasons for which generated code returns to Java. */
 public enum Exit {
   /** The jump cache lacks the target in {@link Cpu#EXIT_ADDRESS}. */

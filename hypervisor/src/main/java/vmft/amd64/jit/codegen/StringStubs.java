@@ -28,9 +28,9 @@ import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.platform.X86Assembler;
 
 /**
- * Subroutines for {@code movs} and {@code stos}, with or without {@code rep}, that go upwards and end in the pages in
- * which they start. Each returns with ZF set if it has done the work, and has changed no register
- * of the guest otherwise.
+ * Subroutines for {@code movs} and {@code stos}, with or without {@code rep}, that go upwards and
+ * end in the pages in which they start. Each returns with ZF set if it has done the work, and has
+ * changed no register of the guest otherwise.
  */
 final class StringStubs {
   private static final int SOURCE = Emitter.usualHomes()[RSI];

@@ -8,7 +8,6 @@ import static vmft.engine.jit.platform.X86Assembler.CMP_I;
 import static vmft.engine.jit.platform.X86Assembler.EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.MOV;
 import static vmft.engine.jit.platform.X86Assembler.MOVZX_BYTE;
-import static vmft.engine.jit.platform.X86Assembler.MOVZX_WORD;
 import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.OR;
 import static vmft.engine.jit.platform.X86Assembler.OR_I;
@@ -286,7 +285,10 @@ public final class Stubs {
     for (int i = 0; i < 16; i++) {
       e.encode(
           Instruction.create(
-              Code.VEX_VPOR_XMM_XMM_XMMM128, xmm0, xmm0, vector(RSI, i, VectorStubs.YMM_BYTES / 2)));
+              Code.VEX_VPOR_XMM_XMM_XMMM128,
+              xmm0,
+              xmm0,
+              vector(RSI, i, VectorStubs.YMM_BYTES / 2)));
     }
     e.encode(Instruction.create(Code.VEX_VPTEST_XMM_XMMM128, xmm0, xmm0));
     int narrow = x.jumpIf(EQUAL);
@@ -307,7 +309,8 @@ public final class Stubs {
 
   private static MemoryOperand vector(int cpu, int number, int offset) {
     return new MemoryOperand(
-        new ICRegister(Register.RAX + cpu), Cpu.VECTORS + (long) number * VectorStubs.YMM_BYTES + offset);
+        new ICRegister(Register.RAX + cpu),
+        Cpu.VECTORS + (long) number * VectorStubs.YMM_BYTES + offset);
   }
 
   private int writeExit(boolean withVectors) {

@@ -1,7 +1,5 @@
 package vmft.amd64.jit.codegen;
 
-import vmft.engine.jit.platform.X86Assembler;
-import vmft.amd64.jit.memory.X87Loan;
 import static vmft.engine.jit.platform.X86Assembler.MOV;
 import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
 import static vmft.engine.jit.platform.X86Assembler.RAX;
@@ -21,7 +19,9 @@ import vmft.amd64.jit.isa.OpDecoder;
 import vmft.amd64.jit.memory.CodePage;
 import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.Mmu;
+import vmft.amd64.jit.memory.X87Loan;
 import vmft.engine.jit.Observer;
+import vmft.engine.jit.platform.X86Assembler;
 
 /**
  * Translates a block: the instructions from one place on, past calls, up to a jump or a branch, to

@@ -1,7 +1,5 @@
 package vmft.amd64.jit.codegen;
 
-import vmft.amd64.jit.codegen.VectorStubs.Sign;
-import vmft.amd64.jit.isa.InstructionSet;
 import static vmft.engine.jit.platform.X86Assembler.LEA;
 import static vmft.engine.jit.platform.X86Assembler.MOV;
 import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
@@ -9,6 +7,7 @@ import static vmft.engine.jit.platform.X86Assembler.RAX;
 import static vmft.engine.jit.platform.X86Assembler.RBP;
 import static vmft.engine.jit.platform.X86Assembler.RSI;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
+
 import com.github.icedland.iced.x86.Code;
 import com.github.icedland.iced.x86.EncodingKind;
 import com.github.icedland.iced.x86.ICRegister;
@@ -16,6 +15,8 @@ import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.MemoryOperand;
 import com.github.icedland.iced.x86.Mnemonic;
 import com.github.icedland.iced.x86.Register;
+import vmft.amd64.jit.codegen.VectorStubs.Sign;
+import vmft.amd64.jit.isa.InstructionSet;
 import vmft.amd64.jit.isa.InstructionSet.Kind;
 import vmft.amd64.jit.isa.Op;
 import vmft.amd64.jit.memory.Context;
@@ -23,8 +24,8 @@ import vmft.engine.jit.platform.X86Assembler;
 
 /**
  * Translates the vector instructions that the host cannot execute as they are: gathers, and
- * arithmetic while the guest has unmasked an exception. If the code cannot finish one, it leaves all
- * registers as they were, and the interpreter executes the instruction.
+ * arithmetic while the guest has unmasked an exception. If the code cannot finish one, it leaves
+ * all registers as they were, and the interpreter executes the instruction.
  */
 final class VectorCode {
   private final BlockWriter block;

@@ -24,6 +24,7 @@ import static vmft.engine.jit.platform.X86Assembler.SHR;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
 import static vmft.engine.jit.platform.X86Assembler.TEST;
 import static vmft.engine.jit.platform.X86Assembler.XOR;
+
 import vmft.amd64.Bits;
 import vmft.amd64.Reg;
 import vmft.amd64.jit.isa.Op;
@@ -53,9 +54,9 @@ final class VectorStubs {
   private static final int INVISIBLE = 0x32;
 
   /**
-   * What shows in rax that an instruction may have raised an invalid operation, a division by zero or
-   * an overflow (Intel SDM 1, "Floating-Point Exception Conditions", the masked responses). Reading
-   * MXCSR takes many cycles, so the check after a scalar instruction looks there first.
+   * What shows in rax that an instruction may have raised an invalid operation, a division by zero
+   * or an overflow (Intel SDM 1, "Floating-Point Exception Conditions", the masked responses).
+   * Reading MXCSR takes many cycles, so the check after a scalar instruction looks there first.
    */
   enum Sign {
     /** The upper half of a double that is infinite, NaN, or has the largest finite exponent. */
@@ -84,8 +85,9 @@ final class VectorStubs {
   final int beforePacked;
 
   /**
-   * Checks that the last instruction has raised no exception that the guest has unmasked. If it has,
-   * the host's MXCSR gets its earlier value back, because other elements may have set other flags.
+   * Checks that the last instruction has raised no exception that the guest has unmasked. If it
+   * has, the host's MXCSR gets its earlier value back, because other elements may have set other
+   * flags.
    */
   final int afterPacked;
 
@@ -184,7 +186,8 @@ final class VectorStubs {
 
   /**
    * While an invisible exception is unmasked, each check reads MXCSR, and so keeps {@link
-   * Cpu#MXCSR_BEFORE} exact. Otherwise the host has set only flags that the interpreter will set, too.
+   * Cpu#MXCSR_BEFORE} exact. Otherwise the host has set only flags that the interpreter will set,
+   * too.
    */
   private int writeAfterScalar(Sign sign) {
     int start = x.position();
@@ -210,8 +213,8 @@ final class VectorStubs {
 
   /**
    * Writes the part of an entry that sets the host's MXCSR, from the {@link Cpu} in rsi. The host
-   * masks all exceptions, and starts without the flags of those that the guest has unmasked. Changes
-   * rax and rcx.
+   * masks all exceptions, and starts without the flags of those that the guest has unmasked.
+   * Changes rax and rcx.
    */
   static void loadMxcsr(X86Assembler x) {
     x.storeMxcsr(RBP, Context.HOST_MXCSR);
@@ -224,7 +227,8 @@ final class VectorStubs {
     x.memory(STORE, false, RAX, RSI, Cpu.MXCSR_BEFORE);
     x.unary(NOT, false, RCX);
     x.memory(STORE, false, RCX, RSI, Cpu.MXCSR_TRAPS);
-    // A masked underflow is not flagged if the result is exact. So an unmasked one fails each check.
+    // A masked underflow is not flagged if the result is exact. So an unmasked one fails each
+    // check.
     x.immediate(AND_I, false, RCX, UNDERFLOW);
     x.shift(SHL, false, RCX, MASKS_SHIFT);
     x.memory(0x09, false, RCX, RSI, Cpu.MXCSR_TRAPS); // or into memory

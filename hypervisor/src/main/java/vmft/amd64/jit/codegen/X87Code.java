@@ -9,6 +9,7 @@ import static vmft.engine.jit.platform.X86Assembler.RAX;
 import static vmft.engine.jit.platform.X86Assembler.RBP;
 import static vmft.engine.jit.platform.X86Assembler.RSI;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
+
 import com.github.icedland.iced.x86.Mnemonic;
 import com.github.icedland.iced.x86.RflagsBits;
 import vmft.amd64.Reg;
@@ -33,8 +34,8 @@ final class X87Code {
   private final X86Assembler x;
 
   /**
-   * The loan that the block has checked for. If Java continues in the block after an exit, it renews
-   * that loan.
+   * The loan that the block has checked for. If Java continues in the block after an exit, it
+   * renews that loan.
    */
   private X87Loan checked = X87Loan.NONE;
 

@@ -13,6 +13,7 @@ import static vmft.engine.jit.platform.X86Assembler.RSI;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
 import static vmft.engine.jit.platform.X86Assembler.SUB_I;
 import static vmft.engine.jit.platform.X86Assembler.XOR;
+
 import vmft.amd64.Reg;
 import vmft.amd64.jit.isa.X87;
 import vmft.amd64.jit.memory.Context;
@@ -96,8 +97,8 @@ final class X87Stubs {
   }
 
   /**
-   * Writes the part of an entry or an exit that moves the guest's registers into the host's unit, or
-   * out of it. Storing them also resets the unit for Java.
+   * Writes the part of an entry or an exit that moves the guest's registers into the host's unit,
+   * or out of it. Storing them also resets the unit for Java.
    *
    * @param cpu the register that points to the {@link Cpu}
    */

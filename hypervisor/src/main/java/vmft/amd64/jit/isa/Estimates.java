@@ -10,8 +10,8 @@ import java.util.Optional;
 
 /**
  * A shortcut for the {@link Transcendental} instructions that C libraries use. An estimate counts
- * only if it is too far from a boundary of rounding for its error to matter (Ziv, 1991), so the guest
- * gets the same result either way.
+ * only if it is too far from a boundary of rounding for its error to matter (Ziv, 1991), so the
+ * guest gets the same result either way.
  */
 final class Estimates {
   /** Operands between two to these powers keep all intermediate results normal. */

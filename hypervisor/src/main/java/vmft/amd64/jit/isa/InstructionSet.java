@@ -1,11 +1,5 @@
 package vmft.amd64.jit.isa;
 
-import java.util.Locale;
-import java.util.HashMap;
-import java.util.Map;
-import com.github.icedland.iced.x86.Mnemonic;
-import java.util.regex.Pattern;
-import java.lang.reflect.Field;
 import static com.github.icedland.iced.x86.Mnemonic.*;
 
 import com.github.icedland.iced.x86.Code;
@@ -14,9 +8,15 @@ import com.github.icedland.iced.x86.CpuidFeature;
 import com.github.icedland.iced.x86.EncodingKind;
 import com.github.icedland.iced.x86.FlowControl;
 import com.github.icedland.iced.x86.Instruction;
+import com.github.icedland.iced.x86.Mnemonic;
 import com.github.icedland.iced.x86.OpKind;
 import com.github.icedland.iced.x86.Register;
+import java.lang.reflect.Field;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**

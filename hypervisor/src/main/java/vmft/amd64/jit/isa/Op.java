@@ -1,8 +1,8 @@
 package vmft.amd64.jit.isa;
 
-import com.github.icedland.iced.x86.EncodingKind;
-import com.github.icedland.iced.x86.CpuidFeature;
 import com.github.icedland.iced.x86.Code;
+import com.github.icedland.iced.x86.CpuidFeature;
+import com.github.icedland.iced.x86.EncodingKind;
 import com.github.icedland.iced.x86.FlowControl;
 import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.MemorySize;

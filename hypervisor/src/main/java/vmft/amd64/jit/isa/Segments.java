@@ -1,8 +1,8 @@
 package vmft.amd64.jit.isa;
 
-import vmft.amd64.PageEntry;
 import com.github.icedland.iced.x86.Mnemonic;
 import vmft.amd64.Bits;
+import vmft.amd64.PageEntry;
 import vmft.amd64.Reg;
 import vmft.amd64.jit.memory.Cpu;
 import vmft.amd64.jit.memory.Fault;

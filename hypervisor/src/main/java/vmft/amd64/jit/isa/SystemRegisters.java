@@ -23,7 +23,6 @@ final class SystemRegisters {
   /** CR4.DE, with which DR4 and DR5 are no other names for DR6 and DR7. */
   private static final long DEBUG_EXTENSIONS = 1 << 3;
 
-
   private static final int TSC = 0x10;
   private static final int PLATFORM_ID = 0x17;
   private static final int APIC_BASE = 0x1b;
@@ -59,7 +58,8 @@ final class SystemRegisters {
   /** A control or debug register that an instruction accesses, by iced's name. */
   private Reg named(int register) {
     Fault.requireDefined(
-        register != Register.DR4 && register != Register.DR5 || !cpu.has(Reg.CR4, DEBUG_EXTENSIONS));
+        register != Register.DR4 && register != Register.DR5
+            || !cpu.has(Reg.CR4, DEBUG_EXTENSIONS));
     if (Register.isDR(register) && cpu.has(Reg.DR7, GENERAL_DETECT)) {
       cpu.replace(Reg.DR7, GENERAL_DETECT, 0);
       cpu.replace(Reg.DR6, GENERAL_DETECT | 0xf, GENERAL_DETECT);

@@ -1,9 +1,9 @@
 package vmft.amd64.jit.isa;
 
-import java.nio.ByteBuffer;
 import static com.github.icedland.iced.x86.Mnemonic.*;
 
 import java.math.BigInteger;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -38,8 +38,7 @@ record Transcendental(List<Real> results) {
       new Real(
           new BigInteger("c90fdaa22168c234c4c6628b80dc1cd129024e088a67cc74020bbea63b139b22", 16),
           -254);
-  static final Real LN2 =
-      new Real(new BigInteger("b17217f7d1cf79abc9e3b39803f2f6af", 16), -128);
+  static final Real LN2 = new Real(new BigInteger("b17217f7d1cf79abc9e3b39803f2f6af", 16), -128);
 
   static boolean isOne(int mnemonic) {
     return switch (mnemonic) {
@@ -69,19 +68,17 @@ record Transcendental(List<Real> results) {
   static List<Real> bySeries(int mnemonic, Real x, Real y) {
     boolean isAngle = x.magnitude() <= 63;
     return switch (mnemonic) {
-          case F2XM1 ->
-              List.of(x.abs().minus(Real.ONE).signum() > 0 ? x : exponentialLessOne(x.times(LN2)));
-          case FYL2X ->
-              x.signum() < 0 || x.minus(Real.ONE).signum() == 0
-                  ? List.of()
-                  : List.of(y.times(log2(x)));
-          case FYL2XP1 -> List.of(x.plus(Real.ONE).signum() <= 0 ? x : y.times(log2OfOnePlus(x)));
-          case FPATAN -> List.of(angle(x, y));
-          case FSIN -> isAngle ? List.of(sine(x, 0)) : List.of();
-          case FCOS -> isAngle ? List.of(sine(x, 1)) : List.of();
-          case FSINCOS -> isAngle ? List.of(sine(x, 1), sine(x, 0)) : List.of();
-          default -> isAngle ? List.of(Real.ONE, sine(x, 0).over(sine(x, 1))) : List.of();
-        };
+      case F2XM1 ->
+          List.of(x.abs().minus(Real.ONE).signum() > 0 ? x : exponentialLessOne(x.times(LN2)));
+      case FYL2X ->
+          x.signum() < 0 || x.minus(Real.ONE).signum() == 0 ? List.of() : List.of(y.times(log2(x)));
+      case FYL2XP1 -> List.of(x.plus(Real.ONE).signum() <= 0 ? x : y.times(log2OfOnePlus(x)));
+      case FPATAN -> List.of(angle(x, y));
+      case FSIN -> isAngle ? List.of(sine(x, 0)) : List.of();
+      case FCOS -> isAngle ? List.of(sine(x, 1)) : List.of();
+      case FSINCOS -> isAngle ? List.of(sine(x, 1), sine(x, 0)) : List.of();
+      default -> isAngle ? List.of(Real.ONE, sine(x, 0).over(sine(x, 1))) : List.of();
+    };
   }
 
   private static boolean isFilled(Cpu cpu, int place) {

@@ -1,10 +1,9 @@
 package vmft.amd64.jit.isa;
 
-import static com.github.icedland.iced.x86.Mnemonic.FSCALE;
-import vmft.amd64.jit.memory.X87Loan;
 import static com.github.icedland.iced.x86.Mnemonic.*;
 import static com.github.icedland.iced.x86.Mnemonic.CVTPI2PD;
 import static com.github.icedland.iced.x86.Mnemonic.CVTPI2PS;
+import static com.github.icedland.iced.x86.Mnemonic.FSCALE;
 
 import com.github.icedland.iced.x86.Register;
 import com.github.icedland.iced.x86.RflagsBits;
@@ -16,6 +15,7 @@ import vmft.amd64.Bits;
 import vmft.amd64.Reg;
 import vmft.amd64.jit.memory.Cpu;
 import vmft.amd64.jit.memory.Fault;
+import vmft.amd64.jit.memory.X87Loan;
 
 /**
  * The x87 unit, and MMX. The host computes; Java has the control instructions. Condition codes that
@@ -86,7 +86,9 @@ public final class X87 {
     cpu.setField(Cpu.X87_LOAN, loan.ordinal());
   }
 
-  /** Takes the registers back after generated code has returned. Returns the loan that has ended. */
+  /**
+   * Takes the registers back after generated code has returned. Returns the loan that has ended.
+   */
   public X87Loan endLoan() {
     X87Loan loan = X87Loan.of(cpu.field(Cpu.X87_LOAN));
     if (loan != X87Loan.NONE) {
@@ -172,8 +174,9 @@ public final class X87 {
   }
 
   /**
-   * Whether st1 makes the instruction return st0 as it is: a scale by 0, or a remainder by infinity.
-   * If st0 is denormal, only AMD's processors then raise an unmasked underflow (observed on Zen).
+   * Whether st1 makes the instruction return st0 as it is: a scale by 0, or a remainder by
+   * infinity. If st0 is denormal, only AMD's processors then raise an unmasked underflow (observed
+   * on Zen).
    */
   private boolean passesDenormal(Op op) {
     long significand = cpu.word(Amd64State.X87 + 2);

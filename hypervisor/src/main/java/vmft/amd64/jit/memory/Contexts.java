@@ -1,16 +1,16 @@
 package vmft.amd64.jit.memory;
 
-import vmft.engine.EngineUnavailableException;
-import java.util.SplittableRandom;
-import java.util.Map;
-import java.util.HashMap;
-import java.util.BitSet;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import vmft.amd64.Bits;
 import vmft.amd64.PageEntry;
 import vmft.amd64.Reg;
+import vmft.engine.EngineUnavailableException;
 import vmft.engine.jit.memory.Ram;
 import vmft.engine.jit.memory.WindowPool;
 
@@ -214,8 +214,8 @@ public final class Contexts {
   }
 
   /**
-   * Returns the older of two random contexts. If processes take turns, the oldest of all is the next
-   * to run, so replacing it would make every turn miss.
+   * Returns the older of two random contexts. If processes take turns, the oldest of all is the
+   * next to run, so replacing it would make every turn miss.
    */
   private Context victimAmong(List<Context> candidates) {
     Context first = candidates.get(random.nextInt(candidates.size()));

@@ -122,7 +122,9 @@ public final class Cpu {
     return all;
   }
 
-  /** Cuts selectors and exponents of x87 to their 16 bits, because a damaged state may have more. */
+  /**
+   * Cuts selectors and exponents of x87 to their 16 bits, because a damaged state may have more.
+   */
   public void load(long[] all) {
     words.put(0, all);
     for (int i = Reg.ES.ordinal(); i <= Reg.GS.ordinal(); i++) {

@@ -86,10 +86,13 @@ public final class Mmu {
     if (physical < 0 || !isRam(physical) || type == Access.FETCH) {
       return physical;
     }
-    if (!observer.watchesPage(address, physical, false) && !contexts.watched.has(address, Access.READ)) {
+    if (!observer.watchesPage(address, physical, false)
+        && !contexts.watched.has(address, Access.READ)) {
       context.fillForLoads(address, ram.address + (physical & -PAGE), type == Access.WRITE);
     }
-    if (type == Access.WRITE && !observer.watchesPage(address, physical, true) && !contexts.watched.has(address, type)) {
+    if (type == Access.WRITE
+        && !observer.watchesPage(address, physical, true)
+        && !contexts.watched.has(address, type)) {
       if (contexts.isGuarded(physical)) {
         contexts.allowSomeStores(context, address, physical);
       } else {

@@ -2,8 +2,8 @@ package vmft.amd64.jit.memory;
 
 /**
  * What the host's x87 unit may execute for a hart. During a loan, the unit holds the hart's
- * registers: the entry into generated code loads them, and the exit stores them. That takes long, so
- * a hart gets the unit only when its code asks for it. Each constant includes those before it.
+ * registers: the entry into generated code loads them, and the exit stores them. That takes long,
+ * so a hart gets the unit only when its code asks for it. Each constant includes those before it.
  */
 public enum X87Loan {
   NONE,

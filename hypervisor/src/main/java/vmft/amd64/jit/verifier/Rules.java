@@ -1,6 +1,5 @@
 package vmft.amd64.jit.verifier;
 
-import vmft.amd64.jit.memory.X87Loan;
 import static com.github.icedland.iced.x86.Register.EAX;
 import static com.github.icedland.iced.x86.Register.EDX;
 import static com.github.icedland.iced.x86.Register.ESI;
@@ -32,6 +31,7 @@ import java.util.BitSet;
 import java.util.List;
 import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.Cpu;
+import vmft.amd64.jit.memory.X87Loan;
 
 /**
  * The {@link Verifier}'s rules for one piece of code. It reads the instructions in order, and notes
@@ -306,7 +306,8 @@ final class Rules {
     } else if (base == RAX) {
       boolean readsState = is(now, Mnemonic.MOV, RAX) && at >= 0 && at + size <= Cpu.VECTORS;
       require(
-          (readsState || is(now, Mnemonic.CMP) && (at == Cpu.PENDING || at == Cpu.X87_LOAN)) && loadsCpu(back(1)),
+          (readsState || is(now, Mnemonic.CMP) && (at == Cpu.PENDING || at == Cpu.X87_LOAN))
+              && loadsCpu(back(1)),
           "has an unconfined operand");
       relyOn(index - 1);
     } else {
@@ -433,14 +434,18 @@ final class Rules {
     relyOn(index - 8);
   }
 
-  /** An instruction of x87 or MMX needs a check of the loan before it. Subroutines keep the loan. */
+  /**
+   * An instruction of x87 or MMX needs a check of the loan before it. Subroutines keep the loan.
+   */
   private void checkX87() {
     boolean usesUnit = now.getMnemonic() == Mnemonic.EMMS;
     for (int k = 0; k < now.getOpCount(); k++) {
       usesUnit |= now.getOpKind(k) == OpKind.REGISTER && Register.isMM(now.getOpRegister(k));
     }
     if (usesUnit || X87.get(now.getMnemonic())) {
-      require(loan.covers(usesUnit ? X87Loan.HARMLESS : X87Loan.ARITHMETIC), "uses the host's x87 unit");
+      require(
+          loan.covers(usesUnit ? X87Loan.HARMLESS : X87Loan.ARITHMETIC),
+          "uses the host's x87 unit");
       relyOn(loanSince);
     } else if (is(now, Mnemonic.JB)
         && back(1).getCode() == Code.CMP_RM64_IMM8

@@ -66,7 +66,12 @@ public final class WindowRules {
 
   /** The {@link #ban}, or what has kept a machine of this process from having windows. */
   public static Optional<String> knownObstacle() {
-    return ban().or(() -> Optional.of(HostLimits.HERE).filter(it -> lacksHugePages).map(HostLimits::againstHugePages));
+    return ban()
+        .or(
+            () ->
+                Optional.of(HostLimits.HERE)
+                    .filter(it -> lacksHugePages)
+                    .map(HostLimits::againstHugePages));
   }
 
   /** One program has used up the budget of mappings. */

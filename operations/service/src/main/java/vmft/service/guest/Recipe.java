@@ -1,9 +1,9 @@
 package vmft.service.guest;
 
-import java.util.ArrayList;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -145,9 +145,10 @@ public record Recipe(
   /** The options of this service that another one lacks, in the operator's words. */
   public List<String> missingIn(Service next) {
     List<String> missing = new ArrayList<>();
-    new TreeMap<>(start.environment).keySet().stream()
-        .filter(it -> !next.launch().environment().containsKey(it))
-        .forEach(it -> missing.add("--env " + it));
+    new TreeMap<>(start.environment)
+        .keySet().stream()
+            .filter(it -> !next.launch().environment().containsKey(it))
+            .forEach(it -> missing.add("--env " + it));
     copies.stream()
         .filter(copy -> next.mounts().stream().noneMatch(it -> it.target().equals(copy.target)))
         .forEach(it -> missing.add("--copy to " + it.target));
