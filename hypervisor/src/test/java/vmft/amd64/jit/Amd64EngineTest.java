@@ -309,6 +309,12 @@ class Amd64EngineTest {
   }
 
   @Test
+  void pushOfTheStacksOwnEntryReadsItBeforeItsBitsAreSet() {
+    guest.write(CODE, "ff37 f4").set(Reg.RDI, Guest.entryOf(DATA)).set(Reg.RSP, DATA + 8).run();
+    assertThat(guest.memory.getLong(DATA)).isEqualTo(DATA | Guest.OPEN);
+  }
+
+  @Test
   void storeIntoAMissingSecondPageWritesNothing() {
     guest.memory.putLong(Guest.entryOf(DATA + PAGE), 0);
     guest.assemble(CODE, a -> a.mov(qword_ptr(DATA + PAGE - 4), -1));

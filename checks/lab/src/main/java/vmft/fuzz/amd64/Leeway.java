@@ -140,6 +140,9 @@ final class Leeway {
       // AMD's processors take the condition from such a prefix.
       case Mnemonic.LOOPE, Mnemonic.LOOPNE ->
           instruction.getRepePrefix() || instruction.getRepnePrefix();
+      // AMD's processors have one more bit, which allows misaligned operands.
+      case Mnemonic.LDMXCSR, Mnemonic.VLDMXCSR ->
+          machine.vector() == Fault.PROTECTION && real.words()[Reg.MXCSR.ordinal()] >> 16 == 2;
       // After REX.B, AMD's processors exchange rax and r8.
       case Mnemonic.PAUSE -> !keeps(Reg.RAX) || !keeps(Reg.R8);
       // It computes before it stores, so either may fault first.

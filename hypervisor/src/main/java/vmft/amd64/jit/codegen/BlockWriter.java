@@ -41,6 +41,9 @@ final class BlockWriter {
   /** Bytes that a run of pushes or pops has not added to the stack pointer yet. */
   int stackDebt;
 
+  /** Whether the present instruction has looked into the TLB. */
+  boolean hasTranslated;
+
   /** Where the present instruction starts over, with saved flags. */
   private int retry;
 
@@ -80,6 +83,7 @@ final class BlockWriter {
   void mayExit() {
     flags.clobber();
     retry = x.position();
+    hasTranslated = false;
     e.forgetRax();
   }
 

@@ -311,8 +311,12 @@ final class MemoryCode {
     lookedUp = 0;
     e.findInTlb(tlb);
     x.immediate(CMP_I, RSI, Mmu.PAGE - size);
+    // A second access cannot start over: its walk may set bits in the entry that the first has
+    // read.
+    boolean mayRetry = !isMasked && !block.hasTranslated;
     block.exitIf(
-        ABOVE, isMasked ? Exit.INTERPRET : writes ? Exit.WRITE_MISS : Exit.READ_MISS, size);
+        ABOVE, !mayRetry ? Exit.INTERPRET : writes ? Exit.WRITE_MISS : Exit.READ_MISS, size);
+    block.hasTranslated = true;
     x.indexed(ADD, true, RSI, RBP, RAX, tlb + Long.BYTES);
   }
 
