@@ -132,9 +132,12 @@ final class Metrics {
       for (ServicesReport.Service service : report(machine).services()) {
         Labels labels = Labels.of("machine", machine.name(), "service", service.name());
         up.put(labels, isSilent || service.hasProblem() || service.isPending() ? 0.0 : 1.0);
-        restarts.put(labels, (double) service.restarts());
+        if (!report(machine).isStale()) {
+          restarts.put(labels, (double) service.restarts());
+        }
       }
     }
+    List<MachineHistory> fresh = machines.stream().filter(it -> !report(it).isStale()).toList();
     gauge(
         "vmft_service_up", "Whether the service runs and passes its check, or has completed.", up);
     counter(
@@ -144,11 +147,11 @@ final class Metrics {
     gauge(
         "vmft_volume_size_bytes",
         "Size of the file system on the services' volume.",
-        values(machines, it -> (double) report(it).volumeBytes()));
+        values(fresh, it -> (double) report(it).volumeBytes()));
     gauge(
         "vmft_volume_free_bytes",
         "Room that the services have left on their volume.",
-        values(machines, it -> (double) report(it).volumeFreeBytes()));
+        values(fresh, it -> (double) report(it).volumeFreeBytes()));
   }
 
   private static ServicesReport report(MachineHistory machine) {

@@ -61,7 +61,8 @@ class WatchPagesTest {
         .startsWith(status);
     assertThat(page("/health")).contains(text);
     assertThat(page("/metrics"))
-        .containsPattern("vmft_services_down.* " + (status.equals("200") ? 0 : 1));
+        .containsPattern("vmft_services_down.* " + (status.equals("200") ? 0 : 1))
+        .containsPattern("vmft_service_up.*db.* " + (status.equals("200") ? 1 : 0));
     assertThat(
             page("/metrics")
                 .lines()
