@@ -293,7 +293,7 @@ final class Executor {
     if (position == NONE) {
       return step();
     }
-    contexts.current().rememberJump(pc, page, cache.address(position));
+    contexts.current().jumps().remember(pc, page, cache.address(position));
     return continueAt(position, 0);
   }
 

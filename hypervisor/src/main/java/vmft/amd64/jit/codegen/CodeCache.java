@@ -90,7 +90,6 @@ public final class CodeCache implements Host, CodePages.Owner {
   /** Fills the code generator's parts of a new context. */
   public void prepare(Context context) {
     Flags.fillTables(context);
-    context.forgetJumps(address(stubs.unknownTarget));
     context.bytes.putLong(FaultExits.TABLE_FIELD, faultExits.address());
     context.bytes.putLong(FaultExits.CODE_FIELD, code.address());
   }
@@ -113,7 +112,7 @@ public final class CodeCache implements Host, CodePages.Owner {
     steps.clear();
     Arrays.fill(pages, null);
     contexts.codePages.clear();
-    contexts.all().forEach(context -> context.forgetJumps(address(stubs.unknownTarget)));
+    contexts.forgetJumps(address(stubs.unknownTarget));
     clearCalls();
   }
 

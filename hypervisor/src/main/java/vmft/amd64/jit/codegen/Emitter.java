@@ -27,6 +27,7 @@ import static vmft.engine.jit.platform.X86Assembler.SHR;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
 import static vmft.engine.jit.platform.X86Assembler.SUB;
 
+import vmft.amd64.jit.memory.JumpCache;
 import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.Register;
 import com.github.icedland.iced.x86.enc.Encoder;
@@ -280,22 +281,23 @@ final class Emitter {
     x.registers(CMP, temporary, address);
   }
 
-  /** Sets rax to the place in the jump cache for the target in rsi. Changes the flags. */
+  /** Sets rax to the words from rbp to the target's entry in the jump cache. Changes the flags. */
   void hashTarget() {
-    hash(RSI, Context.JUMP_BITS);
+    hash(RSI, JumpCache.JUMP_BITS);
+    x.memory(X86Assembler.ADD, RAX, RBP, Context.JUMP_CACHE);
   }
 
   /** Sets rax to a hash of a register's low half. Changes the flags. */
   void hash(int register, int bits) {
     x.registers(0x69, false, RAX, register); // imul
-    x.word(Context.JUMP_HASH);
+    x.word(JumpCache.HASH);
     x.shift(SHR, false, RAX, Integer.SIZE - bits);
   }
 
   /** Continues at the code for the target in rsi, or calls it. Changes the flags. */
   void jumpToTarget(boolean calls) {
     hashTarget();
-    scaled(0xff, false, calls ? 2 : 4, RBP, RAX, 3, Context.JUMPS);
+    scaled(0xff, false, calls ? 2 : 4, RBP, RAX, 3, JumpCache.JUMPS);
   }
 
   /** Jumps to {@code miss} unless rsi is this place's address. Changes the flags. */

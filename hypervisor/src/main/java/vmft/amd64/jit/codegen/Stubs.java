@@ -28,6 +28,7 @@ import static vmft.engine.jit.platform.X86Assembler.STORE;
 import static vmft.engine.jit.platform.X86Assembler.TEST;
 import static vmft.engine.jit.platform.X86Assembler.XOR;
 
+import vmft.amd64.jit.memory.JumpCache;
 import com.github.icedland.iced.x86.Code;
 import com.github.icedland.iced.x86.ICRegister;
 import com.github.icedland.iced.x86.Instruction;
@@ -163,7 +164,7 @@ public final class Stubs {
     return forStack;
   }
 
-  /** Takes the target's code from {@link Context#PLACES}, unless that is what has just failed. */
+  /** Takes the target's code from {@link JumpCache#PLACES}, unless that is what has just failed. */
   private void writeSecondLook() {
     x.push(RCX);
     x.move(RAX, RSI);
@@ -172,17 +173,18 @@ public final class Stubs {
     x.move(RCX, RSI);
     x.immediate(AND_I, false, RCX, Mmu.PAGE - 1);
     e.scaled(OR, false, RCX, RBP, RAX, 2, Context.RECENT_CODE);
-    e.hash(RCX, Context.PLACE_BITS);
+    e.hash(RCX, JumpCache.PLACE_BITS);
     x.registers(ADD, false, RAX, RAX);
-    e.scaled(CMP, true, RCX, RBP, RAX, 3, Context.PLACES);
-    e.scaled(MOV, true, RAX, RBP, RAX, 3, Context.PLACES + Long.BYTES);
+    x.memory(ADD, RAX, RBP, Context.JUMP_CACHE);
+    e.scaled(CMP, true, RCX, RBP, RAX, 3, JumpCache.PLACES);
+    e.scaled(MOV, true, RAX, RBP, RAX, 3, JumpCache.PLACES + Long.BYTES);
     x.pop(RCX);
     int unknown = x.jumpIf(NOT_EQUAL);
     x.push(RCX);
     x.move(RCX, RAX);
     e.hashTarget();
-    e.scaled(CMP, true, RCX, RBP, RAX, 3, Context.JUMPS);
-    e.scaled(STORE, true, RCX, RBP, RAX, 3, Context.JUMPS);
+    e.scaled(CMP, true, RCX, RBP, RAX, 3, JumpCache.JUMPS);
+    e.scaled(STORE, true, RCX, RBP, RAX, 3, JumpCache.JUMPS);
     x.move(RAX, RCX);
     x.pop(RCX);
     int failed = x.jumpIf(EQUAL);

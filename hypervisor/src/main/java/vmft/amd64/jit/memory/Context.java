@@ -14,8 +14,8 @@ import vmft.engine.jit.memory.Payoff;
 import vmft.engine.jit.platform.NativeMemory;
 
 /**
- * What generated code needs of one address space in one mode: TLBs, the addresses of its code
- * pages, and a jump cache. It lies in native memory, and rbp points into it. Constants are
+ * What generated code needs of one address space in one mode: TLBs, and the addresses of its code
+ * pages. It lies in native memory, and rbp points into it. Constants are
  * displacements from there.
  */
 public final class Context {
@@ -68,6 +68,9 @@ public final class Context {
 
   public static final int GUARDS_SHIFT = 6;
 
+  /** The distance to its {@link JumpCache}, in words of eight bytes. */
+  public static final int JUMP_CACHE = 120;
+
   /** The memory operand of an instruction that the host executes for the interpreter. */
   public static final int OPERAND = 128;
 
@@ -88,32 +91,18 @@ public final class Context {
 
   public static final int CODE_PAGE_BYTES = 2 * Long.BYTES;
 
-  /** By a hash of the target: code that checks whether it is the target's. */
-  public static final int JUMPS = CODE_PAGES + CodePages.MAX_PAGES * CODE_PAGE_BYTES;
-
-  public static final int JUMP_BITS = 14;
-  public static final int JUMP_HASH = 0x9e3779b1;
-
   /**
    * By the low bits of a page's address: the {@link CodePage#number} that has had it last, shifted
    * as a page's address is.
    */
-  public static final int RECENT_CODE = JUMPS + (Long.BYTES << JUMP_BITS);
+  public static final int RECENT_CODE = CODE_PAGES + CodePages.MAX_PAGES * CODE_PAGE_BYTES;
 
   public static final int RECENT_PAGES = 1 << 11;
-
-  /**
-   * A second jump cache, which outlives a process. By a hash of the target's place, which is its
-   * offset plus the entry in {@link #RECENT_CODE}: that place, and its code.
-   */
-  public static final int PLACES = RECENT_CODE + Integer.BYTES * RECENT_PAGES;
-
-  public static final int PLACE_BITS = 12;
 
   // An entry of a TLB has the guest's address of a page, and then the host's.
   public static final int TLB_ENTRIES = 1 << 15;
   public static final int TLB_ENTRY_BYTES = 16;
-  public static final int READ_TLB = PLACES + (2 * Long.BYTES << PLACE_BITS);
+  public static final int READ_TLB = RECENT_CODE + Integer.BYTES * RECENT_PAGES;
   public static final int WRITE_TLB = READ_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES;
 
   /**
@@ -198,6 +187,8 @@ public final class Context {
   ShadowTable root;
 
   long lastUse;
+
+  private JumpCache jumps;
 
   /** Null while it has no windows. */
   Regions regions;
@@ -439,24 +430,13 @@ public final class Context {
     return code.subMap(start, true, start + ((1L << shift) - 1), true);
   }
 
-  public void rememberJump(long target, CodePage page, long hostCode) {
-    set(JUMPS + ((int) target * JUMP_HASH >>> Integer.SIZE - JUMP_BITS) * Long.BYTES, hostCode);
-    int place = page.number * PAGE | (int) target & PAGE - 1;
-    int entry = PLACES + (place * JUMP_HASH >>> Integer.SIZE - PLACE_BITS) * 2 * Long.BYTES;
-    set(entry, place);
-    set(entry + Long.BYTES, hostCode);
+  public JumpCache jumps() {
+    return jumps;
   }
 
-  /**
-   * @param miss the code that handles a jump to an unknown target
-   */
-  public void forgetJumps(long miss) {
-    for (int i = 0; i < 1 << JUMP_BITS; i++) {
-      set(JUMPS + i * Long.BYTES, miss);
-    }
-    for (int i = 0; i < 1 << PLACE_BITS; i++) {
-      set(PLACES + i * 2 * Long.BYTES, -1);
-    }
+  void setJumps(JumpCache next) {
+    jumps = next;
+    set(JUMP_CACHE, next.wordsFrom(base));
   }
 
   void forgetCodePages() {

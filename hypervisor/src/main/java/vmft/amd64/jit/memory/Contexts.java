@@ -47,6 +47,12 @@ public final class Contexts {
   /** By {@link #key}. */
   private final Map<Long, Context> byKey = new HashMap<>();
 
+  /** By {@link Context#codeMode}. */
+  private final Map<Integer, JumpCache> jumpCaches = new HashMap<>();
+
+  /** The code that handles a jump to an unknown target. */
+  private long unknownTarget;
+
   /** The number of contexts from which on a new address space replaces another one. */
   private int limit;
 
@@ -229,12 +235,32 @@ public final class Contexts {
   }
 
   private Context create(int mode) {
+    JumpCache jumps = jumpCache(mode);
     Context created = new Context(all.size(), mode, ram.isFile());
+    created.setJumps(jumps);
     all.add(created);
     codePages.introduce(created);
     created.bytes.putLong(Context.GUARDS, guarded.origin());
     prepare.accept(created);
     return created;
+  }
+
+  JumpCache jumpCache(int codeMode) {
+    return jumpCaches.computeIfAbsent(
+        codeMode,
+        unused -> {
+          JumpCache created = new JumpCache();
+          created.clear(unknownTarget);
+          return created;
+        });
+  }
+
+  /**
+   * @param miss see {@link #unknownTarget}
+   */
+  public void forgetJumps(long miss) {
+    unknownTarget = miss;
+    jumpCaches.values().forEach(it -> it.clear(miss));
   }
 
   public void forgetAll() {
@@ -329,6 +355,7 @@ public final class Contexts {
 
   public void free() {
     all.forEach(Context::free);
+    jumpCaches.values().forEach(JumpCache::free);
     guarded.free();
   }
 }

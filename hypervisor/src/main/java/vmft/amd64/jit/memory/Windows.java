@@ -62,6 +62,7 @@ public final class Windows {
 
   private void replace(Context context, Regions regions) {
     context.setRegions(regions);
+    context.setJumps(contexts.jumpCache(context.codeMode()));
     contexts.outdateCode();
   }
 

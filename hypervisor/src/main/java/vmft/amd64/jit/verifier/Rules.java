@@ -13,6 +13,7 @@ import static com.github.icedland.iced.x86.Register.RSI;
 import static com.github.icedland.iced.x86.Register.RSP;
 import static com.github.icedland.iced.x86.Register.SIL;
 
+import vmft.amd64.jit.memory.JumpCache;
 import com.github.icedland.iced.x86.Code;
 import com.github.icedland.iced.x86.CpuidFeature;
 import com.github.icedland.iced.x86.EncodingKind;
@@ -290,9 +291,16 @@ final class Rules {
             || size == 16
                 && now.getEncoding() == EncodingKind.LEGACY
                 && !ANY_ALIGNMENT.get(now.getMnemonic());
+    if (jumps && base == RBP && memory.getIndex() == RAX) {
+      require(
+          at == JumpCache.JUMPS && memory.getScale() == Long.BYTES && findsJumpCache(1),
+          "leaves its table");
+      relyOn(index - 2);
+      return;
+    }
     if (base == RBP && memory.getIndex() == RAX) {
       require(
-          rax != null && !stores && !isAligned && isTable(at, memory.getScale(), size, jumps),
+          rax != null && !stores && !isAligned && isTable(at, memory.getScale(), size),
           "leaves its table");
       relyOn(rax.since);
       return;
@@ -314,6 +322,7 @@ final class Rules {
       require(base == RBP, "has an unconfined operand");
       require(
           isField(at, size, stores)
+              || findsJumpCache(0) && JUMPS.get(back(-1).getCode()) && back(-1).getMemoryIndex() == RAX
               || loadsCpu(now)
                   && index + 1 < code.size()
                   && code.get(index + 1).getMemoryBase() == RAX,
@@ -345,7 +354,7 @@ final class Rules {
   /** Whether a field lies at an offset in the entry of a code page. */
   static boolean isOfCodePage(long at, int offset) {
     return at >= CODE_PAGES
-        && at < Context.JUMPS
+        && at < Context.RECENT_CODE
         && (at - CODE_PAGES) % Context.CODE_PAGE_BYTES == offset;
   }
 
@@ -360,10 +369,15 @@ final class Rules {
     return is(i, Mnemonic.MOV, RAX) && addresses(i, RBP, NONE, Context.CPU);
   }
 
-  private boolean isTable(long at, int scale, int size, boolean jumps) {
-    if (jumps) {
-      return at == Context.JUMPS && scale == Long.BYTES && rax.max < 1 << Context.JUMP_BITS;
-    }
+  /** Whether the instruction so many places back turns a hash into an entry of the jump cache. */
+  private boolean findsJumpCache(int places) {
+    return is(back(places + 1), Mnemonic.SHR, EAX)
+        && constant(back(places + 1)) == Integer.SIZE - JumpCache.JUMP_BITS
+        && is(back(places), Mnemonic.ADD, RAX)
+        && addresses(back(places), RBP, NONE, Context.JUMP_CACHE);
+  }
+
+  private boolean isTable(long at, int scale, int size) {
     boolean isTlb =
         is(now, Mnemonic.SUB, RSI)
             ? (at == Context.READ_TLB || at == Context.WRITE_TLB)

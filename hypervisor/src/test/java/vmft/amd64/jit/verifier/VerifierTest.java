@@ -70,7 +70,8 @@ class VerifierTest {
     "count, 4d8d7fff 4983ef05",
     "division, 4839f2 73fb 498bc1 48f7f6",
     "bit within its operand, WRITE 83e03f 480fab06",
-    "aligned exchange, 40f6c607 75fa WRITE 48870e"
+    "aligned exchange, 40f6c607 75fa WRITE 48870e",
+    "jump through the jump cache, c1e811 48034578 ff64c500"
   })
   void acceptsConfinedCode(String what, String digits) {
     verify(digits);
@@ -105,7 +106,11 @@ class VerifierTest {
     "exchange without alignment, WRITE 48870e, may be misaligned",
     "bit in any place, WRITE 480fab0e, may reach a bit outside its operand",
     "the host's stack pointer, 488b4d38, uses no permitted field",
-    "write to the jump cache, 48898d00100400, uses no permitted field",
+    "write to a code page's address, 48898d00100400, uses no permitted field",
+    "address of the jump cache, c1e811 48034578 4889c1, uses no permitted field",
+    "jump beyond the jump cache, c1e810 48034578 ff64c500, uses no permitted field",
+    "jump beside the jump cache, c1e811 ff64c500, leaves its table",
+    "jump past a hash, 7403 c1e811 48034578 ff64c500, bypasses a check",
     "unbounded index, 488b8c0500040000, leaves its table",
     "division without a guard, 498bc1 48f7f6, has no guard",
     "signed division with the unsigned guard, 4839f2 73fb 498bc1 48f7fe, has no guard",
