@@ -4,10 +4,8 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Describes the machine to its guest (ACPI specification 6.4, chapters 5, 6 and 20). */
 final class AcpiTables {
@@ -23,24 +21,15 @@ final class AcpiTables {
   private static final int HEADER_BYTES = 36;
   private static final String OEM = "VMFT  ";
 
-  // Operators of AML
-  private static final int NAME = 0x08;
-  private static final int BYTE = 0x0a;
-  private static final int STRING = 0x0d;
-  private static final int SCOPE = 0x10;
-  private static final int BUFFER = 0x11;
-  private static final int PACKAGE = 0x12;
-  private static final int EXTENDED = 0x5b;
-  private static final int DEVICE = 0x82;
-
   private final ByteBuffer all = little(4096).position(48);
 
   private AcpiTables() {}
 
   /** The tables, to be loaded to {@link #ADDRESS}. */
-  static byte[] of(int harts) {
+  static byte[] of(int harts, Optional<PciBus> pci) {
     AcpiTables tables = new AcpiTables();
-    long fixed = tables.add("FACP", 6, fixedHardware(tables.add("DSDT", 2, devices(harts))));
+    long fixed =
+        tables.add("FACP", 6, fixedHardware(tables.add("DSDT", 2, AcpiDevices.of(harts, pci))));
     long apics = tables.add("APIC", 5, interruptControllers(harts));
     long root = tables.add("XSDT", 1, little(16).putLong(fixed).putLong(apics).array());
     int end = tables.all.position();
@@ -96,68 +85,7 @@ final class AcpiTables {
     return part(table, 0, table.capacity());
   }
 
-  /** The DSDT. */
-  private static byte[] devices(int harts) {
-    List<byte[]> bus = new ArrayList<>(List.of(ascii("\\_SB_")));
-    for (int hart = 0; hart < harts; hart++) {
-      bus.add(device("CPU" + hart, "ACPI0007", hart));
-    }
-    byte[] uart = ports(MemoryMap.UART_PORT, MemoryMap.UART_PORTS);
-    bus.add(device("COM1", "PNP0501", 0, uart, interrupt(MemoryMap.UART, true)));
-    bus.add(device("RTC_", "PNP0B00", 0, ports(MemoryMap.RTC_PORT, MemoryMap.RTC_PORTS)));
-    for (MemoryMap slot : MemoryMap.VIRTIO) {
-      byte[] window =
-          little(12)
-              .put(bytes(0x86, 9, 0, 1))
-              .putInt((int) slot.base())
-              .putInt(slot.size())
-              .array();
-      bus.add(
-          device(
-              "VIO" + slot.ordinal(), "LNRO0005", slot.ordinal(), window, interrupt(slot, false)));
-    }
-    byte[] off = name("_S5_", sized(bytes(PACKAGE), bytes(2, BYTE, POWER_OFF >> 2 & 7, 0)));
-    return join(sized(bytes(SCOPE), bus.toArray(byte[][]::new)), off);
-  }
-
-  private static byte[] device(String name, String kind, int number, byte[]... resources) {
-    byte[] list = join(join(resources), bytes(0x79, 0));
-    return sized(
-        bytes(EXTENDED, DEVICE),
-        ascii(name),
-        name("_HID", join(bytes(STRING), ascii(kind + '\0'))),
-        name("_UID", bytes(BYTE, number)),
-        resources.length == 0
-            ? bytes()
-            : name("_CRS", sized(bytes(BUFFER), bytes(BYTE, list.length), list)));
-  }
-
-  private static byte[] ports(int first, int number) {
-    return bytes(0x47, 1, first, first >> 8, first, first >> 8, 1, number);
-  }
-
-  private static byte[] interrupt(MemoryMap device, boolean edge) {
-    return bytes(0x89, 6, 0, edge ? 3 : 1, 1, device.interrupt(), 0, 0, 0);
-  }
-
-  private static byte[] name(String name, byte[] value) {
-    return join(bytes(NAME), ascii(name), value);
-  }
-
-  /** An operator, the length of what follows in two bytes, and the parts. */
-  private static byte[] sized(byte[] operator, byte[]... parts) {
-    byte[] body = join(parts);
-    int length = body.length + 2;
-    return join(operator, bytes(0x40 | length & 15, length >> 4), body);
-  }
-
-  private static byte[] join(byte[]... parts) {
-    ByteArrayOutputStream joined = new ByteArrayOutputStream();
-    Stream.of(parts).forEach(joined::writeBytes);
-    return joined.toByteArray();
-  }
-
-  private static byte[] bytes(int... values) {
+  static byte[] bytes(int... values) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     IntStream.of(values).forEach(bytes::write);
     return bytes.toByteArray();
@@ -169,11 +97,11 @@ final class AcpiTables {
     return part;
   }
 
-  private static byte[] ascii(String text) {
+  static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  private static ByteBuffer little(int bytes) {
+  static ByteBuffer little(int bytes) {
     return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 }

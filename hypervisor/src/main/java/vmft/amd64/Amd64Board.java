@@ -3,10 +3,12 @@ package vmft.amd64;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.device.Device;
 import vmft.device.Finisher;
 import vmft.device.RealTimeClock;
+import vmft.device.virtio.VirtioPci;
 import vmft.engine.AddressRange;
 import vmft.engine.CpuEngine;
 import vmft.machine.Board;
@@ -24,6 +26,13 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
   private final Harts<Amd64State> harts;
   private final Devices devices;
   private final CmosClock rtc;
+
+  // Null for a board without PCI
+  private final PciBus pci;
+  private final Handover handover;
+
+  /** What the reset that is under way starts; null for the guest's own image. */
+  private Handover.Kernel handedOver;
 
   Amd64Board(Parts parts, Amd64Engines engines) {
     this.parts = parts;
@@ -44,6 +53,13 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
     devices.add(MemoryMap.RTC, rtc);
     devices.add(MemoryMap.IO_APIC, ioApic);
     devices.add(MemoryMap.LOCAL_APICS, apics);
+    boolean hasPci = parts.config().slots().pci().isPresent();
+    pci = hasPci ? new PciBus(parts.config().slots(), devices) : null;
+    handover = hasPci ? new Handover(engine.memory(), this::startNext, parts.notes()) : null;
+    if (hasPci) {
+      devices.add(MemoryMap.PCI_BUS, pci);
+      devices.add(MemoryMap.HANDOVER, handover);
+    }
   }
 
   @Override
@@ -63,10 +79,37 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
 
   @Override
   public void boot() {
-    long entry = GuestLoader.load(parts.config(), parts.image(), engine.memory());
+    Handover.Kernel kernel =
+        handedOver != null
+            ? handedOver
+            : new Handover.Kernel(parts.image(), parts.config().bootArguments());
+    handedOver = null;
+    String forCard = pci != null && pci.card.isKernels() ? " net.ifnames=0" : "";
+    long entry =
+        GuestLoader.load(
+            kernel.image(), kernel.arguments() + forCard, description(), engine.memory());
     Amd64State state = GuestLoader.entryState(engine.count(), entry);
     harts.load(Collections.nCopies(harts.number(), state), engine::importState);
     harts.reset(true);
+  }
+
+  private void startNext(Handover.Kernel kernel) {
+    handedOver = kernel;
+    devices.finisher.request(Finisher.Kind.NEXT_KERNEL, 0);
+  }
+
+  @Override
+  public void pressPowerButton() {
+    if (pci != null) {
+      Device.InterruptLine line = ioApic.line(MemoryMap.POWER_BUTTON.interrupt());
+      line.set(true);
+      line.set(false);
+    }
+  }
+
+  @Override
+  public void enterBios() {
+    write(devices.finisher, 0, Integer.BYTES, Finisher.RESET);
   }
 
   private void start(int hart, long entry) {
@@ -77,7 +120,7 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
 
   @Override
   public byte[] description() {
-    return AcpiTables.of(harts.number());
+    return AcpiTables.of(harts.number(), Optional.ofNullable(pci));
   }
 
   /** The harts look at their APICs themselves. */
@@ -119,8 +162,12 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
 
   @Override
   public long read(long address, int size) {
+    VirtioPci function = pci == null ? null : pci.at(address);
+    if (function != null) {
+      return function.read((int) address & VirtioPci.WINDOW_BYTES - 1, size);
+    }
     for (MemoryMap place : PLACES) {
-      if (place.contains(address)) {
+      if (answers(place, address)) {
         return read(devices.at(place), (int) (address - place.base()), size);
       }
     }
@@ -129,11 +176,23 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
 
   @Override
   public void write(long address, int size, long value) {
+    VirtioPci function = pci == null ? null : pci.at(address);
+    if (function != null) {
+      function.write(
+          (int) address & VirtioPci.WINDOW_BYTES - 1, value & -1L >>> Long.SIZE - 8 * size);
+      stopIfNeeded(function.device());
+      return;
+    }
     for (MemoryMap place : PLACES) {
-      if (place.contains(address)) {
+      if (answers(place, address)) {
         write(devices.at(place), (int) (address - place.base()), size, value);
       }
     }
+  }
+
+  /** With PCI, only the bus reaches the virtio slots. */
+  private boolean answers(MemoryMap place, long address) {
+    return place.contains(address) && (pci == null || place.ordinal() >= MemoryMap.VIRTIO.size());
   }
 
   private long read(Device device, int offset, int size) {
@@ -161,6 +220,9 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
     if ((port & -MemoryMap.RTC_PORTS) == MemoryMap.RTC_PORT) {
       return (int) read(rtc, port - MemoryMap.RTC_PORT, 1);
     }
+    if (pci != null && (port & -MemoryMap.PCI_PORTS) == MemoryMap.PCI_PORT) {
+      return (int) read(pci, port - MemoryMap.PCI_PORT, 1);
+    }
     return port == MemoryMap.SLEEP_STATUS_PORT ? 0 : 0xff;
   }
 
@@ -170,6 +232,10 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
       write(devices.uart, port - MemoryMap.UART_PORT, 1, value);
     } else if ((port & -MemoryMap.RTC_PORTS) == MemoryMap.RTC_PORT) {
       write(rtc, port - MemoryMap.RTC_PORT, 1, value);
+    } else if (pci != null && (port & -MemoryMap.PCI_PORTS) == MemoryMap.PCI_PORT) {
+      write(pci, port - MemoryMap.PCI_PORT, 1, value);
+    } else if (pci != null && (port & -MemoryMap.HANDOVER_PORTS) == MemoryMap.HANDOVER_PORT) {
+      write(handover, port - MemoryMap.HANDOVER_PORT, 1, value);
     } else if (port == MemoryMap.SLEEP_PORT && value == AcpiTables.POWER_OFF) {
       write(devices.finisher, 0, Integer.BYTES, Finisher.PASS);
     } else if (port == MemoryMap.RESET_PORT && value == AcpiTables.RESET) {

@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import vmft.engine.GuestMemory;
 import vmft.engine.MemorySnapshot;
 import vmft.image.GuestImage;
-import vmft.machine.MachineConfig;
 
 /**
  * Loads a guest and enters it by Linux's 64-bit boot protocol (Documentation/arch/x86/boot.rst).
@@ -38,16 +37,16 @@ final class GuestLoader {
   private GuestLoader() {}
 
   /** Fills RAM, which must be zero. Returns the entry point. */
-  static long load(MachineConfig config, GuestImage image, GuestMemory memory) {
+  static long load(GuestImage image, String arguments, byte[] acpiTables, GuestMemory memory) {
     Boot boot = Boot.of(image);
     GuestImage kernel = boot.kernel().get();
     kernel.copyTo(memory);
     if (image.start() instanceof Boot) {
       image.copyTo(memory);
     }
-    write(memory, PARAMETERS, parameters(boot, Math.min(memory.size(), MemoryMap.DEVICES)));
-    write(memory, COMMAND_LINE, config.bootArguments().getBytes(StandardCharsets.US_ASCII));
-    write(memory, AcpiTables.ADDRESS, AcpiTables.of(config.harts()));
+    write(memory, PARAMETERS, parameters(boot, memory.size()));
+    write(memory, COMMAND_LINE, arguments.getBytes(StandardCharsets.ISO_8859_1));
+    write(memory, AcpiTables.ADDRESS, acpiTables);
     memory.putLong(GDT + CODE_SELECTOR, 0x00af_9b00_0000_ffffL);
     memory.putLong(GDT + DATA_SELECTOR, 0x00cf_9300_0000_ffffL);
     int open = PageEntry.PRESENT | PageEntry.WRITABLE;
@@ -69,12 +68,19 @@ final class GuestLoader {
     page.putLong(ACPI_ROOT, AcpiTables.ADDRESS).putInt(COMMAND_LINE_POINTER, COMMAND_LINE);
     page.putInt(INITRD, (int) boot.initrd().base())
         .putInt(INITRD_BYTES, (int) boot.initrd().length());
-    long[] edges = {0, RESERVED, MemoryMap.GUEST_START, ramEnd};
-    page.put(RANGE_COUNT, (byte) (edges.length - 1)).position(RANGES);
-    for (int i = 0; i + 1 < edges.length; i++) {
-      page.putLong(edges[i]).putLong(edges[i + 1] - edges[i]).putInt(edges[i] == RESERVED ? 2 : 1);
+    page.position(RANGES);
+    addRange(page, 0, RESERVED);
+    addRange(page, RESERVED, MemoryMap.GUEST_START);
+    addRange(page, MemoryMap.GUEST_START, Math.min(ramEnd, MemoryMap.DEVICES));
+    if (ramEnd > MemoryMap.HIGH_RAM) {
+      addRange(page, MemoryMap.HIGH_RAM, ramEnd);
     }
     return page.array();
+  }
+
+  private static void addRange(ByteBuffer page, long start, long end) {
+    page.put(RANGE_COUNT, (byte) (page.get(RANGE_COUNT) + 1));
+    page.putLong(start).putLong(end - start).putInt(start == RESERVED ? 2 : 1);
   }
 
   /** The registers with which a hart starts. */

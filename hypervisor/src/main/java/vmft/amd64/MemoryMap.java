@@ -7,7 +7,7 @@ import vmft.machine.VirtioSlots;
 
 /**
  * Physical addresses and interrupts of the devices. Snapshots contain the devices in this order.
- * The interrupt controllers come last, because restoring another device may change its line.
+ * The interrupt controllers come after all that have a line, because restoring those may change it.
  */
 public enum MemoryMap implements Place {
   VIRTIO_0(0xfeb0_0000L, 16),
@@ -24,10 +24,16 @@ public enum MemoryMap implements Place {
   UART(0, 4),
   RTC(0, 0),
   IO_APIC(0xfec0_0000L, 0),
-  LOCAL_APICS(0, 0);
+  LOCAL_APICS(0, 0),
+  // Only with PCI. The power button has no state.
+  PCI_BUS(0, 0),
+  HANDOVER(0, 0),
+  POWER_BUTTON(0, 5);
 
-  /** Devices hide any RAM from here on. */
+  /** Devices hide any RAM from here to {@link #HIGH_RAM}. */
   public static final long DEVICES = VIRTIO_0.base;
+
+  public static final long HIGH_RAM = 1L << 32;
 
   /** The kernel, and all other parts of a guest, lie above what a PC's firmware would use. */
   public static final long GUEST_START = 1 << 20;
@@ -40,6 +46,10 @@ public enum MemoryMap implements Place {
   static final int SLEEP_PORT = 0x600;
   static final int SLEEP_STATUS_PORT = 0x601;
   static final int RESET_PORT = 0x602;
+  static final int HANDOVER_PORT = 0x604;
+  static final int HANDOVER_PORTS = 4;
+  static final int PCI_PORT = 0xcf8;
+  static final int PCI_PORTS = 8;
 
   static final List<MemoryMap> VIRTIO = List.of(values()).subList(0, VirtioSlots.COUNT);
 

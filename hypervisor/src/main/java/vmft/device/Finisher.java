@@ -13,7 +13,9 @@ public final class Finisher implements Device {
     NONE,
     POWER_OFF,
     /** Reboot from the guest image. */
-    RESET
+    RESET,
+    /** Reset, and start the kernel that a boot loader has given the board. That is no reboot. */
+    NEXT_KERNEL
   }
 
   /**

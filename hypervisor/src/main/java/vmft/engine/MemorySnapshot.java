@@ -11,11 +11,11 @@ public interface MemorySnapshot extends AutoCloseable {
   int pages();
 
   /**
-   * Whether a page may have changed since the earlier snapshot that was named, or else since RAM
-   * was full of zeros.
+   * The first page from this one on that may have changed since the earlier snapshot that was
+   * named, or else since RAM was full of zeros; {@link #pages} if there is none.
    */
-  default boolean isChanged(int page) {
-    return true;
+  default int nextChanged(int page) {
+    return page;
   }
 
   /**

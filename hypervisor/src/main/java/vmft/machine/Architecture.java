@@ -7,10 +7,10 @@ import vmft.device.Words;
  * part of a machine's identity, and never changes.
  */
 public enum Architecture {
-  /** The device tree lies at the top of RAM. */
-  RISCV64("riscv-virt-", 9, 5, 0x8000_0000L, 64 << 10),
+  /** The device tree lies at the top of RAM. The engine computes offsets in RAM with 32 bits. */
+  RISCV64("riscv-virt-", 9, 5, 0x8000_0000L, 64 << 10, 4 << 10),
 
-  AMD64("amd64-microvm-", 1, 1, 0, 0);
+  AMD64("amd64-microvm-", 1, 1, 0, 0, 64 << 10);
 
   private final String boardPrefix;
 
@@ -28,14 +28,22 @@ public enum Architecture {
   /** Bytes at the top of RAM that a guest image may not fill. */
   final int reservedBytes;
 
+  public final int maxMemoryMiB;
+
   Architecture(
-      String boardPrefix, int board, int oldestSavedBoard, long ramBase, int reservedBytes) {
+      String boardPrefix,
+      int board,
+      int oldestSavedBoard,
+      long ramBase,
+      int reservedBytes,
+      int maxMemoryMiB) {
     this.boardPrefix = boardPrefix;
     // Tests of upgrades pretend to be a later release.
     this.board = board + Integer.getInteger("vmft.later", 0);
     this.oldestSavedBoard = oldestSavedBoard;
     this.ramBase = ramBase;
     this.reservedBytes = reservedBytes;
+    this.maxMemoryMiB = maxMemoryMiB;
   }
 
   /**

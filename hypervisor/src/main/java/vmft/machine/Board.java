@@ -57,6 +57,9 @@ public interface Board<S extends CpuState> {
     throw new IllegalStateException("board: expected no call, found " + call);
   }
 
+  /** Asks the guest to shut down. A board without such a button ignores it. */
+  default void pressPowerButton() {}
+
   /** Passes the levels of the interrupt lines on to the harts. */
   void updateInterrupts();
 

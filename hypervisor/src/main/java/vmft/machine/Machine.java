@@ -291,6 +291,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
         exitCode = request.exitCode();
       }
       case RESET -> reset();
+      case NEXT_KERNEL -> bootAgain();
       case NONE -> {}
     }
     settleUart();
@@ -325,8 +326,12 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   private void reset() {
     if (!restarts) {
       poweredOff = true;
-      return;
+    } else {
+      bootAgain();
     }
+  }
+
+  private void bootAgain() {
     board.reset();
     clearMemory();
     board.boot();
@@ -382,6 +387,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
       switch (control.command()) {
         case POWER_OFF -> poweredOff = true;
         case RESET, REVIVE -> reset();
+        case POWER_BUTTON -> board.pressPowerButton();
         case CHECKPOINT -> engine.dropCaches();
         case NEXT_HART -> harts.endTurn();
         case STEP -> stepEnd = count() + 1;

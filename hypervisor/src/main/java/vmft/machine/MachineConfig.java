@@ -81,9 +81,6 @@ public record MachineConfig(
 
   public static final int MIN_MEMORY_MIB = 4;
 
-  /** The JIT engine computes offsets in RAM with 32 bits. */
-  public static final int MAX_MEMORY_MIB = 4096;
-
   public static final int DEFAULT_MEMORY_MIB = 64;
   public static final int MAX_HARTS = 8;
   public static final MacAddress DEFAULT_MAC = MacAddress.parse("52:54:00:12:34:56");
@@ -107,11 +104,11 @@ public record MachineConfig(
    * @throws IllegalArgumentException with a message for the user
    */
   public MachineConfig {
-    if (memoryMiB < MIN_MEMORY_MIB || memoryMiB > MAX_MEMORY_MIB) {
+    if (memoryMiB < MIN_MEMORY_MIB || memoryMiB > cpu.architecture().maxMemoryMiB) {
       throw new IllegalArgumentException(
           String.format(
               "memory: expected %d to %d MiB, found %d",
-              MIN_MEMORY_MIB, MAX_MEMORY_MIB, memoryMiB));
+              MIN_MEMORY_MIB, cpu.architecture().maxMemoryMiB, memoryMiB));
     }
     if (mac.isMulticast()) {
       throw new IllegalArgumentException(
@@ -143,6 +140,10 @@ public record MachineConfig(
           (semihosting ? "semihosting" : "devices of a Java program")
               + ": expected a riscv64 guest, found one for "
               + cpu.architecture());
+    }
+    if (slots.pci().isPresent() && cpu.architecture() != Architecture.AMD64) {
+      throw new IllegalArgumentException(
+          "PCI: expected an amd64 guest, found one for " + cpu.architecture());
     }
     requireSlot(VirtioSlots.Kind.DISK, disk.isPresent(), slots);
     if (disk.orElse(null) instanceof RemoteDisk whole

@@ -3,6 +3,7 @@ package vmft.machine;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import vmft.device.Words;
@@ -14,10 +15,12 @@ import vmft.device.Words;
  *     that the machine does not have
  * @param legacy whether the slots speak version 1 of the transport, from before virtio 1.0, as
  *     QEMU's do by default
+ * @param pci present if the devices are on a PCI bus instead, as stock kernels expect. Such a board
+ *     also has a power button, and takes its kernel from a boot loader
  */
-public record VirtioSlots(List<Kind> devices, boolean legacy) {
+public record VirtioSlots(List<Kind> devices, boolean legacy, Optional<CardName> pci) {
   public static final int COUNT = 8;
-  public static final String SYNTAX = "[legacy,]DEVICE[,DEVICE]...";
+  public static final String SYNTAX = "[legacy,|pci=CARD,]DEVICE[,DEVICE]...";
 
   /** The disk comes first: small kernels look for it only there. */
   public static final VirtioSlots DEFAULT =
@@ -27,6 +30,7 @@ public record VirtioSlots(List<Kind> devices, boolean legacy) {
   public static final VirtioSlots WITH_BALLOON = parse(DEFAULT.text() + ",balloon");
 
   private static final String LEGACY = "legacy";
+  private static final String PCI = "pci=";
 
   /** What a slot may hold. */
   public enum Kind {
@@ -47,6 +51,9 @@ public record VirtioSlots(List<Kind> devices, boolean legacy) {
       throw new IllegalArgumentException(
           "virtio slots: expected at most " + COUNT + ", found " + devices.size());
     }
+    if (legacy && pci.isPresent()) {
+      throw new IllegalArgumentException("virtio slots: expected legacy or pci, found both");
+    }
     for (Kind kind : devices) {
       if (kind != Kind.NONE && kind != Kind.DISK && Collections.frequency(devices, kind) > 1) {
         throw new IllegalArgumentException(
@@ -55,8 +62,18 @@ public record VirtioSlots(List<Kind> devices, boolean legacy) {
     }
   }
 
+  /** Slots without a PCI bus. */
+  public VirtioSlots(List<Kind> devices, boolean legacy) {
+    this(devices, legacy, Optional.empty());
+  }
+
+  /** The same devices on a PCI bus. */
+  public VirtioSlots onPci(CardName card) {
+    return new VirtioSlots(devices, legacy, Optional.of(card));
+  }
+
   /** The slot of a device; negative if it has none. */
-  int of(Kind kind) {
+  public int of(Kind kind) {
     return devices.indexOf(kind);
   }
 
@@ -72,7 +89,8 @@ public record VirtioSlots(List<Kind> devices, boolean legacy) {
   public VirtioSlots withMoreDisks(int number) {
     return new VirtioSlots(
         Stream.concat(devices.stream(), Collections.nCopies(number, Kind.DISK).stream()).toList(),
-        legacy);
+        legacy,
+        pci);
   }
 
   /**
@@ -83,9 +101,13 @@ public record VirtioSlots(List<Kind> devices, boolean legacy) {
   public static VirtioSlots parse(String text) {
     List<String> words = new ArrayList<>(List.of(text.split(",", -1)));
     boolean legacy = words.remove(LEGACY);
+    Optional<CardName> pci =
+        text.startsWith(PCI)
+            ? Optional.of(new CardName(words.remove(0).substring(PCI.length())))
+            : Optional.empty();
     List<Kind> devices =
         words.stream().map(word -> Words.parse("virtio slots", Kind.class, word)).toList();
-    return new VirtioSlots(devices, legacy);
+    return new VirtioSlots(devices, legacy, pci);
   }
 
   /** As on the command line: {@code disk,net,rng,console}. */
@@ -94,6 +116,7 @@ public record VirtioSlots(List<Kind> devices, boolean legacy) {
     if (legacy) {
       words.add(0, LEGACY);
     }
+    pci.ifPresent(card -> words.add(0, PCI + card.text()));
     return String.join(",", words);
   }
 }

@@ -49,7 +49,7 @@ public final class SnapshotWriter implements MachineSnapshot {
    * @param state registers and devices
    * @param number see {@link #number}
    * @param onlyChanges whether the reader has an earlier snapshot, so that it needs zero pages, but
-   *     no page that has not {@linkplain MemorySnapshot#isChanged changed}
+   *     no page that has not {@linkplain MemorySnapshot#nextChanged changed}
    */
   public SnapshotWriter(
       MemorySnapshot memory, DiskSnapshot disk, byte[] state, int number, boolean onlyChanges) {
@@ -86,13 +86,13 @@ public final class SnapshotWriter implements MachineSnapshot {
 
   private Part next() {
     int count = 0;
-    int end = Math.min(memory.pages(), nextPage + MAX_PAGES_READ);
-    for (; nextPage < end && count < MAX_BLOCKS; nextPage++) {
-      int at = count * BLOCK_BYTES;
-      boolean wouldBeEmpty = count == 0 && nextPage == end - 1 && end < memory.pages();
-      if (!wouldBeEmpty && !memory.isChanged(nextPage)) {
-        continue;
+    for (int left = MAX_PAGES_READ; left > 0 && count < MAX_BLOCKS; left--, nextPage++) {
+      nextPage = memory.nextChanged(nextPage);
+      if (nextPage == memory.pages()) {
+        break;
       }
+      int at = count * BLOCK_BYTES;
+      boolean wouldBeEmpty = count == 0 && left == 1;
       memory.read(nextPage, data, at);
       if (wouldBeEmpty
           || onlyChanges

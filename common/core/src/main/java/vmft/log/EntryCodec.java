@@ -69,7 +69,8 @@ public final class EntryCodec {
           Command.CHECKPOINT,
           Command.NEXT_HART,
           Command.STEP,
-          Command.REVIVE);
+          Command.REVIVE,
+          Command.POWER_BUTTON);
 
   /** Flags of an output entry are an index into this list, so it may only grow at the end. */
   static final List<OutputKind> OUTPUT_KINDS =

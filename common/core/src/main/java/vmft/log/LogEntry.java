@@ -196,7 +196,9 @@ public sealed interface LogEntry {
     /** Run one instruction and stop behind it, even if the machine cannot stop there otherwise. */
     STEP,
     /** Reset a machine whose guest has crashed at this count, as in a triple fault. */
-    REVIVE
+    REVIVE,
+    /** Ask the guest to shut down. Only for machines with PCI, which no release before 1.3 runs. */
+    POWER_BUTTON
   }
 
   /**

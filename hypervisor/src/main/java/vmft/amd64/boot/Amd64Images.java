@@ -1,7 +1,6 @@
 package vmft.amd64.boot;
 
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -40,8 +39,7 @@ public final class Amd64Images {
           String.valueOf(files.kernel()),
           "an amd64 machine takes no firmware and no device tree; leave out --bios and --dtb");
     }
-    long end = Math.min(all.end(), MemoryMap.DEVICES);
-    AddressRange ram = new AddressRange(MemoryMap.GUEST_START, end - MemoryMap.GUEST_START);
+    AddressRange ram = lowRam(all.end());
     String name = files.kernel().toString();
     Content content = GuestImage.content(files.kernel(), ram);
     Supplier<GuestImage> kernel;
@@ -51,7 +49,7 @@ public final class Amd64Images {
       BzImage packed = new BzImage(name, content.bytes());
       kernelEnd = packed.check(ram);
       header = packed.setupHeader();
-      kernel = () -> unpack(packed, ram);
+      kernel = packed.canUnpack() ? () -> unpack(packed, ram) : packed::withDecompressor;
     } else {
       GuestImage elf = elf(name, content.bytes(), ram);
       kernelEnd = elf.segments().stream().mapToLong(Segment::end).max().orElseThrow();
@@ -63,7 +61,7 @@ public final class Amd64Images {
     AddressRange place = AddressRange.EMPTY;
     if (files.initrd() != null) {
       Content initrd = GuestImage.content(files.initrd(), ram);
-      place = placeOf(files.initrd(), initrd.bytes().remaining(), kernelEnd, end);
+      place = placeOf(files.initrd().toString(), initrd.bytes().remaining(), kernelEnd, ram.end());
       segments = List.of(new Segment(place.base(), initrd.bytes(), place.length()));
       digest += ",initrd=" + initrd.sha256();
     }
@@ -75,13 +73,45 @@ public final class Amd64Images {
     return new GuestImage(name, 0, segments, digest, new Boot(kernel, header, place), disk);
   }
 
+  /**
+   * A kernel from a boot loader in the guest. It unpacks itself, because the machine stands still
+   * while the host works.
+   *
+   * @param initrd empty for none
+   */
+  public static GuestImage handedOver(String name, byte[] kernel, byte[] initrd, long ramBytes)
+      throws BadImageException {
+    if (!BzImage.isOne(ByteBuffer.wrap(kernel))) {
+      throw new BadImageException(name, "expected a Linux bzImage, found something else");
+    }
+    AddressRange ram = lowRam(ramBytes);
+    BzImage packed = new BzImage(name, ByteBuffer.wrap(kernel));
+    long kernelEnd = packed.check(ram);
+    AddressRange place =
+        initrd.length == 0
+            ? AddressRange.EMPTY
+            : placeOf(name + "'s initrd", initrd.length, kernelEnd, ram.end());
+    Segment segment = new Segment(place.base(), ByteBuffer.wrap(initrd), initrd.length);
+    return new GuestImage(
+        name,
+        0,
+        List.of(segment),
+        "",
+        new Boot(packed::withDecompressor, packed.setupHeader(), place));
+  }
+
+  private static AddressRange lowRam(long ramBytes) {
+    long end = Math.min(ramBytes, MemoryMap.DEVICES);
+    return new AddressRange(MemoryMap.GUEST_START, end - MemoryMap.GUEST_START);
+  }
+
   /** The initial file system lies at the top of RAM. */
-  private static AddressRange placeOf(Path file, int bytes, long kernelEnd, long ramEnd)
+  private static AddressRange placeOf(String file, int bytes, long kernelEnd, long ramEnd)
       throws BadImageException {
     long address = ramEnd - bytes & -MemorySnapshot.PAGE_BYTES;
     if (bytes == 0 || address < kernelEnd) {
       throw new BadImageException(
-          file.toString(),
+          file,
           bytes == 0
               ? "expected an initial file system, found an empty file"
               : "expected at most %d bytes to fit after the kernel, found %d; give the machine more memory"

@@ -6,14 +6,17 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.List;
 import java.util.zip.GZIPInputStream;
 import vmft.amd64.Boot;
 import vmft.engine.AddressRange;
 import vmft.image.BadImageException;
+import vmft.image.GuestImage;
 
 /**
- * A compressed Linux kernel for x86 (Documentation/arch/x86/boot.rst). The host unpacks the ELF
- * file in it, so the guest runs neither the 16-bit setup code nor the decompressor.
+ * A compressed Linux kernel for x86 (Documentation/arch/x86/boot.rst). The guest never runs its
+ * 16-bit setup code. With zstd or gzip, the host can unpack the ELF file in it, which is faster
+ * than its own decompressor.
  */
 record BzImage(String name, ByteBuffer file) {
   // Offsets in the file
@@ -29,6 +32,7 @@ record BzImage(String name, ByteBuffer file) {
   private static final int HDRS = 0x5372_6448;
   private static final int FIRST_WITH_FLAGS = 0x20c;
   private static final int SECTOR = 512;
+  private static final int ENTRY_64 = 0x200;
   private static final int ZSTD = 0xfd2f_b528;
   private static final short GZIP = (short) 0x8b1f;
 
@@ -56,13 +60,9 @@ record BzImage(String name, ByteBuffer file) {
         unsigned(PAYLOAD_BYTES) > Long.BYTES
             && payloadStart() + unsigned(PAYLOAD_BYTES) <= file.limit(),
         WHOLE);
-    require(
-        payload().getInt(0) == ZSTD || payload().getShort(0) == GZIP,
-        "a kernel that is compressed with zstd or gzip, found another method; unpack it with"
-            + " Linux's scripts/extract-vmlinux");
     long end = file.getLong(ADDRESS) + unsigned(MEMORY_BYTES);
     require(
-        ram.contains(file.getLong(ADDRESS), unsigned(MEMORY_BYTES)),
+        ram.contains(file.getLong(ADDRESS), Math.max(unsigned(MEMORY_BYTES), file.limit())),
         "%d MiB of RAM for it, found %d; give the machine more memory"
             .formatted((end >>> 20) + 1, ram.end() >> 20));
     return end;
@@ -79,7 +79,24 @@ record BzImage(String name, ByteBuffer file) {
   }
 
   private long payloadStart() {
-    return ((file.get(SETUP_SECTORS) & 0xffL) + 1) * SECTOR + unsigned(PAYLOAD);
+    return setupBytes() + unsigned(PAYLOAD);
+  }
+
+  private int setupBytes() {
+    return ((file.get(SETUP_SECTORS) & 0xff) + 1) * SECTOR;
+  }
+
+  /** Whether {@link #unpack} knows its method. */
+  boolean canUnpack() {
+    return payload().getInt(0) == ZSTD || payload().getShort(0) == GZIP;
+  }
+
+  /** The kernel as one that unpacks itself. Only after {@link #check}. */
+  GuestImage withDecompressor() {
+    ByteBuffer code = file.slice(setupBytes(), file.limit() - setupBytes());
+    long address = file.getLong(ADDRESS);
+    GuestImage.Segment all = new GuestImage.Segment(address, code, code.limit());
+    return new GuestImage(name, address + ENTRY_64, List.of(all), "", GuestImage.Start.PLAIN);
   }
 
   private ByteBuffer payload() {

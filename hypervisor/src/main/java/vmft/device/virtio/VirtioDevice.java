@@ -11,8 +11,8 @@ import vmft.device.StateWriter;
 import vmft.engine.GuestMemory;
 
 /**
- * A virtio device behind the MMIO transport (§4.2). This class handles feature negotiation, queue
- * setup and interrupts. Subclasses serve the queues.
+ * A virtio device behind the MMIO transport (§4.2), or a {@link VirtioPci}. This class handles
+ * feature negotiation, queue setup and interrupts. Subclasses serve the queues.
  *
  * <p>Like QEMU, it tolerates drivers that skip parts of the negotiation.
  *
@@ -348,6 +348,33 @@ public abstract class VirtioDevice implements Device {
       case STATUS -> status;
       default -> 0; // includes CONFIG_GENERATION: the configuration never changes
     };
+  }
+
+  /** What the driver has written to a register that only PCI lets it read again. */
+  final long readBack(int offset) {
+    Virtqueue queue = queueExists() ? queue(queueSelect) : null;
+    boolean high = (offset & 4) != 0;
+    return switch (offset) {
+      case DEVICE_FEATURES_SELECT -> Integer.toUnsignedLong(deviceFeaturesSelect);
+      case DRIVER_FEATURES_SELECT -> Integer.toUnsignedLong(driverFeaturesSelect);
+      case DRIVER_FEATURES ->
+          driverFeaturesSelect >>> 1 == 0
+              ? Device.word(acceptedFeatures, driverFeaturesSelect == 1)
+              : 0;
+      case QUEUE_SELECT -> queueSelect;
+      case QUEUE_SIZE -> queue == null ? 0 : queue.size();
+      case QUEUE_DESCRIPTORS, QUEUE_DESCRIPTORS + 4 ->
+          queue == null ? 0 : Device.word(queue.descriptorTable(), high);
+      case QUEUE_DRIVER, QUEUE_DRIVER + 4 ->
+          queue == null ? 0 : Device.word(queue.availableRing(), high);
+      case QUEUE_DEVICE, QUEUE_DEVICE + 4 ->
+          queue == null ? 0 : Device.word(queue.usedRing(), high);
+      default -> readRegister(offset);
+    };
+  }
+
+  final int queueCount() {
+    return queues.size();
   }
 
   private void setAlignment(long value) {

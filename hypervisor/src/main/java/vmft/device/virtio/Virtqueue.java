@@ -97,6 +97,18 @@ final class Virtqueue {
     }
   }
 
+  int size() {
+    return size;
+  }
+
+  long availableRing() {
+    return availableRing;
+  }
+
+  long usedRing() {
+    return usedRing;
+  }
+
   long descriptorTable() {
     return descriptorTable;
   }

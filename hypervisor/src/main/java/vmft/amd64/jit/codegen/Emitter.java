@@ -27,13 +27,13 @@ import static vmft.engine.jit.platform.X86Assembler.SHR;
 import static vmft.engine.jit.platform.X86Assembler.STORE;
 import static vmft.engine.jit.platform.X86Assembler.SUB;
 
-import vmft.amd64.jit.memory.JumpCache;
 import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.Register;
 import com.github.icedland.iced.x86.enc.Encoder;
 import vmft.amd64.PageEntry;
 import vmft.amd64.jit.memory.CodePage;
 import vmft.amd64.jit.memory.Context;
+import vmft.amd64.jit.memory.JumpCache;
 import vmft.engine.jit.platform.X86Assembler;
 
 /** Writes instructions: the engine's own with the {@link X86Assembler}, the guest's with iced. */

@@ -28,7 +28,6 @@ import static vmft.engine.jit.platform.X86Assembler.STORE;
 import static vmft.engine.jit.platform.X86Assembler.TEST;
 import static vmft.engine.jit.platform.X86Assembler.XOR;
 
-import vmft.amd64.jit.memory.JumpCache;
 import com.github.icedland.iced.x86.Code;
 import com.github.icedland.iced.x86.ICRegister;
 import com.github.icedland.iced.x86.Instruction;
@@ -40,6 +39,7 @@ import vmft.amd64.PageEntry;
 import vmft.amd64.Reg;
 import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.Cpu;
+import vmft.amd64.jit.memory.JumpCache;
 import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.platform.X86Assembler;
 

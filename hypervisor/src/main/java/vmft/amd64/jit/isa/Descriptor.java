@@ -41,9 +41,12 @@ record Descriptor(long bits) {
     return isCode() && has(42);
   }
 
-  /** The machine has no other mode for code. */
   boolean is64BitCode() {
     return isCode() && has(53) && !has(54);
+  }
+
+  boolean is32BitCode() {
+    return isCode() && !has(53) && has(54);
   }
 
   boolean isReadable() {

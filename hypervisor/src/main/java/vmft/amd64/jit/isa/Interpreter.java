@@ -33,7 +33,7 @@ public final class Interpreter {
     operands = new Operands(cpu, mmu);
     Segments segments = new Segments(operands);
     Ports ports = new Ports(operands, wiring.bus());
-    transfers = new Transfers(operands, segments);
+    transfers = new Transfers(operands, segments, wiring);
     path = new DataPath(operands, host);
     vectors = new Vectors(operands, path);
     x87 = new X87(operands, path, vectors);

@@ -9,8 +9,8 @@ import vmft.amd64.jit.memory.Fault;
 import vmft.amd64.jit.memory.Mmu;
 
 /**
- * Selectors and their descriptors. A transfer to code that is not 64-bit code raises #GP, and so
- * does one through a call gate.
+ * Selectors and their descriptors. A transfer through a call gate raises #GP. So does one to code
+ * that is not 64-bit code, unless it leads to a {@link Trampoline}.
  */
 final class Segments {
   private static final int IN_LDT = 4;
@@ -90,6 +90,15 @@ final class Segments {
         selector);
     use(selector, descriptor, Fault.NOT_PRESENT);
     require(descriptor.is64BitCode(), selector);
+  }
+
+  /** Whether a selector leads from the kernel to its own 32-bit code. */
+  boolean is32BitCode(int selector) {
+    if (cpu.ring() != 0 || (selector & 3) != 0) {
+      return false;
+    }
+    Descriptor descriptor = descriptor(selector);
+    return descriptor.is32BitCode() && descriptor.isPresent() && descriptor.ring() == 0;
   }
 
   /** Checks the code of a gate. Returns the ring in which it will run. */

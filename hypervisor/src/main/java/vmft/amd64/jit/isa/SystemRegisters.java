@@ -88,23 +88,33 @@ final class SystemRegisters {
       apic.setPriorityClass((int) value);
       return;
     }
-    Reg target = named(register);
+    store(named(register), value);
+  }
+
+  /** Writes a register that an instruction or an MSR names. */
+  void store(Reg register, long value) {
+    cpu.set(register, accepted(register, value));
+  }
+
+  /** What a register has after a write, unless that raises #GP. */
+  long accepted(Reg target, long value) {
     Fault.require(
         switch (target) {
           case CR0 -> value >>> 32 == 0 && (value & CR0_REQUIRED) == CR0_REQUIRED;
           case CR3 -> value >>> PageEntry.PHYSICAL_BITS == 0;
           case CR4 -> (value & ~CR4_WRITABLE) == 0 && (value & Bits.CR4_PAE) != 0;
-          case DR6, DR7 -> value >>> 32 == 0;
+          case DR6, DR7, FMASK, TSC_AUX -> value >>> 32 == 0;
+          case LSTAR, CSTAR, FS_BASE, GS_BASE, KERNEL_GS_BASE -> PageEntry.isCanonical(value);
+          case EFER -> (value & ~(Bits.EFER_SCE | Bits.EFER_NXE) | 1 << 10) == Bits.EFER_LONG_MODE;
           default -> true;
         });
-    cpu.set(
-        target,
-        switch (target) {
-          case CR0 -> value & CR0_WRITABLE | Bits.CR0_ET;
-          case DR6 -> value & DR6_WRITABLE | Bits.DR6_DEFAULT;
-          case DR7 -> value & DR7_WRITABLE | Bits.DR7_DEFAULT;
-          default -> value;
-        });
+    return switch (target) {
+      case CR0 -> value & CR0_WRITABLE | Bits.CR0_ET;
+      case DR6 -> value & DR6_WRITABLE | Bits.DR6_DEFAULT;
+      case DR7 -> value & DR7_WRITABLE | Bits.DR7_DEFAULT;
+      case EFER -> value | Bits.EFER_LONG_MODE;
+      default -> value;
+    };
   }
 
   /** The register that is this MSR, or null. */
@@ -154,17 +164,5 @@ final class SystemRegisters {
       case MISC_ENABLE, MICROCODE, DEBUG_CONTROL -> {}
       default -> Fault.require(apic.write(msr - LocalApic.FIRST_MSR, value));
     }
-  }
-
-  /** Writes a register that an MSR or an instruction of FSGSBASE names. */
-  void store(Reg register, long value) {
-    Fault.require(
-        switch (register) {
-          case LSTAR, CSTAR, FS_BASE, GS_BASE, KERNEL_GS_BASE -> PageEntry.isCanonical(value);
-          case EFER -> (value & ~(Bits.EFER_SCE | Bits.EFER_NXE) | 1 << 10) == Bits.EFER_LONG_MODE;
-          case FMASK, TSC_AUX -> value >>> 32 == 0;
-          default -> true;
-        });
-    cpu.set(register, register == Reg.EFER ? value | Bits.EFER_LONG_MODE : value);
   }
 }

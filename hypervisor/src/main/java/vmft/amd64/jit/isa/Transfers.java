@@ -1,6 +1,7 @@
 package vmft.amd64.jit.isa;
 
 import com.github.icedland.iced.x86.Mnemonic;
+import vmft.amd64.Amd64Bus;
 import vmft.amd64.Bits;
 import vmft.amd64.PageEntry;
 import vmft.amd64.Reg;
@@ -23,8 +24,14 @@ final class Transfers {
   private final Cpu cpu;
   private final Mmu mmu;
   private final Segments segments;
+  private final Trampoline trampoline;
+  private final Amd64Bus bus;
 
-  Transfers(Operands operands, Segments segments) {
+  Transfers(Operands operands, Segments segments, Wiring wiring) {
+    bus = wiring.bus();
+    trampoline =
+        new Trampoline(
+            operands, segments, new SystemRegisters(operands.cpu, wiring.apic(), wiring.clock()));
     this.operands = operands;
     this.cpu = operands.cpu;
     this.mmu = operands.mmu;
@@ -203,8 +210,12 @@ final class Transfers {
   void returnFar(int size, int arguments) {
     long target = operands.peek(0, size);
     int code = (int) operands.peek(1, size) & 0xffff;
-    checkReturn(code, target);
     long pointer = cpu.get(Reg.RSP) + 2L * size + arguments;
+    if (segments.is32BitCode(code)) {
+      visit32BitCode(code, target, pointer);
+      return;
+    }
+    checkReturn(code, target);
     if ((code & 3) == cpu.ring()) {
       arrive(code, target, cpu.get(Reg.SS), pointer);
       return;
@@ -219,6 +230,10 @@ final class Transfers {
     int size = op.size - 2;
     long target = operands.read(operands.address(op), size);
     int code = (int) operands.read(operands.address(op) + size, 2);
+    if (op.mnemonic == Mnemonic.JMP && segments.is32BitCode(code)) {
+      visit32BitCode(code, target, cpu.get(Reg.RSP));
+      return;
+    }
     Fault.require((code & 3) <= cpu.ring(), Fault.PROTECTION, code & ~3);
     segments.checkCode(code, cpu.ring());
     Fault.require(PageEntry.isCanonical(target));
@@ -228,6 +243,14 @@ final class Transfers {
           operands.pushAt(operands.pushAt(pointer, size, cpu.get(Reg.CS)), size, operands.next);
     }
     arrive(code & ~3 | cpu.ring(), target, cpu.get(Reg.SS), pointer);
+  }
+
+  /** A kernel that does not come back stays at its jump until the machine is reset. */
+  private void visit32BitCode(int code, long target, long stack) {
+    if (!trampoline.visit(code, target, stack)) {
+      bus.enterBios();
+    }
+    operands.next = cpu.get(Reg.RIP);
   }
 
   void systemCall() {

@@ -15,8 +15,7 @@ import vmft.engine.jit.platform.NativeMemory;
 
 /**
  * What generated code needs of one address space in one mode: TLBs, and the addresses of its code
- * pages. It lies in native memory, and rbp points into it. Constants are
- * displacements from there.
+ * pages. It lies in native memory, and rbp points into it. Constants are displacements from there.
  */
 public final class Context {
   // Modes, which are bits. A page has other code for each combination.

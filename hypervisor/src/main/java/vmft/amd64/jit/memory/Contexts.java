@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import vmft.amd64.Bits;
+import vmft.amd64.MemoryMap;
 import vmft.amd64.PageEntry;
 import vmft.amd64.Reg;
 import vmft.engine.EngineUnavailableException;
@@ -32,8 +33,8 @@ public final class Contexts {
 
   private final Ram ram;
 
-  /** Devices hide RAM from here on. */
-  final long ramEnd;
+  /** Devices hide RAM from here to {@link MemoryMap#HIGH_RAM}. */
+  private final long lowRamEnd;
 
   final ShadowTables tables;
   public final CodePages codePages;
@@ -82,9 +83,9 @@ public final class Contexts {
   /**
    * @param prepare fills the code generator's parts of a new context
    */
-  public Contexts(Ram ram, long ramEnd, WindowPool pool, Consumer<Context> prepare) {
+  public Contexts(Ram ram, long lowRamEnd, WindowPool pool, Consumer<Context> prepare) {
     this.ram = ram;
-    this.ramEnd = ramEnd;
+    this.lowRamEnd = lowRamEnd;
     this.prepare = prepare;
     int pages = page(ram.size);
     tables = new ShadowTables(this, ram, pages);
@@ -97,6 +98,10 @@ public final class Contexts {
 
   static int page(long physical) {
     return (int) (physical >>> PageEntry.PAGE_SHIFT);
+  }
+
+  boolean isRam(long physical) {
+    return physical < lowRamEnd || physical >= MemoryMap.HIGH_RAM && physical < ram.size;
   }
 
   public List<Context> all() {
@@ -137,7 +142,7 @@ public final class Contexts {
       user = null;
     }
     if (kernel.rootAddress != root) {
-      if (root < ramEnd) {
+      if (isRam(root)) {
         tables.changeRoot(kernel, root);
       } else {
         tables.forget(kernel);

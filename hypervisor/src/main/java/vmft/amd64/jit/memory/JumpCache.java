@@ -8,15 +8,17 @@ import vmft.engine.jit.platform.NativeMemory;
  * server need no more room in the host's caches than one. Constants are offsets in it.
  */
 public final class JumpCache {
-  /** The first table. By a hash of the target, it has code that checks whether it is the target's. */
+  /**
+   * The first table. By a hash of the target, it has code that checks whether it is the target's.
+   */
   public static final int JUMPS = 0;
 
   public static final int JUMP_BITS = 15;
   public static final int HASH = 0x9e3779b1;
 
   /**
-   * The second table, which finds code at any address. By a hash of the target's place, which is its
-   * offset plus the entry in {@link Context#RECENT_CODE}, it has that place and its code.
+   * The second table, which finds code at any address. By a hash of the target's place, which is
+   * its offset plus the entry in {@link Context#RECENT_CODE}, it has that place and its code.
    */
   public static final int PLACES = JUMPS + (Long.BYTES << JUMP_BITS);
 

@@ -72,7 +72,7 @@ public final class Mmu {
   }
 
   public boolean isRam(long physical) {
-    return physical < contexts.ramEnd;
+    return contexts.isRam(physical);
   }
 
   /** As {@link PageWalker#walk}, through the TLB. */

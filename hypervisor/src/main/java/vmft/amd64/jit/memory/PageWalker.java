@@ -97,7 +97,7 @@ final class PageWalker {
     do {
       shift -= PageEntry.LEVEL_BITS;
       long at = PageEntry.target(entry) + (long) Long.BYTES * PageEntry.index(address, shift);
-      entry = at < contexts.ramEnd ? ram.read(at, Long.BYTES) : -1;
+      entry = contexts.isRam(at) ? ram.read(at, Long.BYTES) : -1;
       if ((entry & PageEntry.PRESENT) == 0) {
         return ~error;
       }

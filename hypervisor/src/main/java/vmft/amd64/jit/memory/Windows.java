@@ -117,7 +117,7 @@ public final class Windows {
   private boolean allows(long page, long physical, Access type) {
     return physical >= 0
         && !contexts.watched.has(page, Access.WRITE)
-        && physical < contexts.ramEnd
+        && contexts.isRam(physical)
         && (type == Access.READ || !contexts.isGuarded(physical));
   }
 

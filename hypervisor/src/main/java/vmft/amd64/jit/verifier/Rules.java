@@ -13,7 +13,6 @@ import static com.github.icedland.iced.x86.Register.RSI;
 import static com.github.icedland.iced.x86.Register.RSP;
 import static com.github.icedland.iced.x86.Register.SIL;
 
-import vmft.amd64.jit.memory.JumpCache;
 import com.github.icedland.iced.x86.Code;
 import com.github.icedland.iced.x86.CpuidFeature;
 import com.github.icedland.iced.x86.EncodingKind;
@@ -32,6 +31,7 @@ import java.util.BitSet;
 import java.util.List;
 import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.Cpu;
+import vmft.amd64.jit.memory.JumpCache;
 import vmft.amd64.jit.memory.X87Loan;
 
 /**
@@ -322,7 +322,9 @@ final class Rules {
       require(base == RBP, "has an unconfined operand");
       require(
           isField(at, size, stores)
-              || findsJumpCache(0) && JUMPS.get(back(-1).getCode()) && back(-1).getMemoryIndex() == RAX
+              || findsJumpCache(0)
+                  && JUMPS.get(back(-1).getCode())
+                  && back(-1).getMemoryIndex() == RAX
               || loadsCpu(now)
                   && index + 1 < code.size()
                   && code.get(index + 1).getMemoryBase() == RAX,

@@ -3,6 +3,7 @@ package vmft.engine.jit.memory;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import vmft.engine.LargeBuffer;
 import vmft.engine.MemorySnapshot;
 import vmft.engine.jit.platform.NativeMemory;
@@ -23,25 +24,44 @@ final class CopyOnWrite implements MemorySnapshot {
   private static final int KEPT_BYTES = 4 << 20;
 
   private final LargeBuffer ram;
+  final Original original;
   final NativeMemory.Large copies;
   private final BitSet changed;
   private final BitSet filled;
-  private final AtomicIntegerArray pages;
+
+  /** By huge page: what has happened to each of its pages; null until something has. */
+  private final AtomicReferenceArray<AtomicIntegerArray> states;
+
   private int copied;
   private boolean closed;
   private volatile boolean free;
 
   /**
    * @param copies as large as RAM; the host allocates the pages that are used
-   * @param changed see {@link #isChanged}
+   * @param changed see {@link #nextChanged}
    * @param filled the huge pages that may hold more than zeros. Reading others would allocate them
    */
-  CopyOnWrite(LargeBuffer ram, NativeMemory.Large copies, BitSet changed, BitSet filled) {
+  CopyOnWrite(
+      LargeBuffer ram,
+      Original original,
+      NativeMemory.Large copies,
+      BitSet changed,
+      BitSet filled) {
     this.filled = filled;
     this.ram = ram;
     this.copies = copies;
     this.changed = changed;
-    pages = new AtomicIntegerArray((int) (ram.size() / PAGE_BYTES));
+    this.original = original;
+    states = new AtomicReferenceArray<>(pages() / Ram.PAGES_OF_HUGE + 1);
+    original.addReader();
+  }
+
+  private AtomicIntegerArray statesAround(int page) {
+    int huge = page / Ram.PAGES_OF_HUGE;
+    if (states.get(huge) == null) {
+      states.compareAndSet(huge, null, new AtomicIntegerArray(Ram.PAGES_OF_HUGE));
+    }
+    return states.get(huge);
   }
 
   /** The page is about to change. Only the engine's thread calls this. */
@@ -53,22 +73,24 @@ final class CopyOnWrite implements MemorySnapshot {
           .bytes()
           .part(to)
           .put(LargeBuffer.index(to), ram.part(at), LargeBuffer.index(at), PAGE_BYTES);
-      pages.compareAndSet(page, UNCHANGED, copied);
+      statesAround(page).compareAndSet(page % Ram.PAGES_OF_HUGE, UNCHANGED, copied);
     }
   }
 
   private boolean isInRam(int page) {
-    return filled.get(page / Ram.PAGES_OF_HUGE) && pages.get(page) == UNCHANGED;
+    return filled.get(page / Ram.PAGES_OF_HUGE)
+        && statesAround(page).get(page % Ram.PAGES_OF_HUGE) == UNCHANGED;
   }
 
   @Override
   public int pages() {
-    return pages.length();
+    return (int) (ram.size() / PAGE_BYTES);
   }
 
   @Override
-  public boolean isChanged(int page) {
-    return changed.get(page);
+  public int nextChanged(int page) {
+    int next = changed.nextSetBit(page);
+    return next < 0 ? pages() : next;
   }
 
   @Override
@@ -78,11 +100,11 @@ final class CopyOnWrite implements MemorySnapshot {
     }
     long from = (long) page * PAGE_BYTES;
     if (isInRam(page)) {
-      ram.get(from, into, at, PAGE_BYTES);
+      original.get(from, into, at, PAGE_BYTES);
     } else {
       Arrays.fill(into, at, at + PAGE_BYTES, (byte) 0);
     }
-    int state = pages.compareAndExchange(page, UNCHANGED, READ);
+    int state = statesAround(page).compareAndExchange(page % Ram.PAGES_OF_HUGE, UNCHANGED, READ);
     if (state == READ) {
       throw new IllegalStateException("memory snapshot: page " + page + " has been read before");
     }
@@ -101,6 +123,7 @@ final class CopyOnWrite implements MemorySnapshot {
     if (!closed) {
       closed = true;
       copies.discardFrom(KEPT_BYTES);
+      original.removeReader();
       free = true;
     }
   }

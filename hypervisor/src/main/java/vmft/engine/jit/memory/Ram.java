@@ -46,6 +46,8 @@ public final class Ram {
 
   private final List<CopyOnWrite> snapshots = new ArrayList<>();
 
+  private Original original;
+
   /** Memory of old snapshots for new ones. Most of its pages have been given back to the host. */
   private final Deque<NativeMemory.Large> unused = new ArrayDeque<>();
 
@@ -66,6 +68,7 @@ public final class Ram {
     }
     bytes = memory.bytes();
     address = memory.address();
+    original = new Original(bytes);
     changedAfter = new int[(int) (size / MemorySnapshot.PAGE_BYTES)];
     allocated = new AtomicBoolean[(int) ((size - 1) / NativeMemory.HUGE_PAGE) + 1];
     hugeChangedAfter = new int[allocated.length];
@@ -166,7 +169,7 @@ public final class Ram {
       pages.or(changed);
     }
     NativeMemory.Large copies = unused.isEmpty() ? NativeMemory.Large.data(size) : unused.pop();
-    CopyOnWrite snapshot = new CopyOnWrite(bytes, copies, pages, (BitSet) filled.clone());
+    CopyOnWrite snapshot = new CopyOnWrite(bytes, original, copies, pages, (BitSet) filled.clone());
     snapshots.add(snapshot);
     snapshotsTaken++;
     watched = true;
@@ -217,7 +220,7 @@ public final class Ram {
         unused.push(snapshot.copies);
         continue;
       }
-      for (int page = first; page <= last; page++) {
+      for (int page = first; page <= last && snapshot.original.equals(original); page++) {
         snapshot.copy(page);
       }
     }
@@ -234,6 +237,9 @@ public final class Ram {
 
   /** Fills RAM with zeros, of which snapshots see nothing. The TLBs must be empty. */
   public void clear() {
+    if (original.take(memory)) {
+      original = new Original(bytes);
+    }
     used.or(changed);
     for (int next = used.nextSetBit(0); next >= 0 && snapshotsTaken > 0; ) {
       int end = used.nextClearBit(next);

@@ -5,6 +5,7 @@ import com.sun.jna.NativeLibrary;
 import com.sun.jna.Pointer;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Optional;
 import vmft.engine.EngineUnavailableException;
 import vmft.engine.LargeBuffer;
 
@@ -25,6 +26,8 @@ public record NativeMemory(ByteBuffer bytes, long address) {
   private static final int PRIVATE_ANONYMOUS = 0x22;
   private static final int NO_RESERVE = 0x4000;
   private static final int DONT_NEED = 4;
+  private static final int MOVE_AND_KEEP_ADDRESSES = 7;
+  private static final int OPEN_CLOSE_ON_EXEC = 0x8_0000;
   private static final int REMOVE = 9;
   private static final int HUGE_PAGES = 14;
   private static final int SMALL_PAGES = 15;
@@ -166,6 +169,38 @@ public record NativeMemory(ByteBuffer bytes, long address) {
       if (!advise(address + offset, length, isFile() ? REMOVE : DONT_NEED)) {
         new Pointer(address).setMemory(offset, length, (byte) 0); // such as locked memory
       }
+    }
+
+    /**
+     * Moves the content to other addresses, without a copy, and leaves zeros here. No other thread
+     * may be using the memory, and no other mapping its file.
+     *
+     * @return empty if the host refuses, such as Linux before 5.7. Then nothing has changed
+     */
+    public Optional<Large> moveAway() {
+      long size = bytes.size();
+      long target;
+      try {
+        target = isFile() ? mapFile(file, size, READ) : mapAligned(size, 0);
+      } catch (EngineUnavailableException e) {
+        return Optional.empty();
+      }
+      Object[] move = {address, size, size, MOVE_AND_KEEP_ADDRESSES, target};
+      if (isFile() ? replaceFile() : C.getFunction("mremap").invokeLong(move) == target) {
+        return Optional.of(of(target, size, NO_FILE));
+      }
+      unmap(target, size);
+      return Optional.empty();
+    }
+
+    private boolean replaceFile() {
+      int empty = createFile("vmft-ram", bytes.size());
+      if (empty != NO_FILE) {
+        C.getFunction("dup3").invokeInt(new Object[] {empty, file, OPEN_CLOSE_ON_EXEC});
+        close(empty);
+        mapAt(address, bytes.size(), READ | WRITE, FIXED | SHARED | NO_RESERVE, file);
+      }
+      return empty != NO_FILE;
     }
 
     public void discardFrom(long offset) {
