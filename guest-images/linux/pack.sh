@@ -65,17 +65,26 @@ initrd=initramfs.cpio
 append=$(kernel_arguments)$([[ $IMAGE_KIND != debian ]] || printf ' root=/dev/vda\ndisk=disk.img')
 memory-mib=$IMAGE_MEMORY
 service=$IMAGE_SERVICE
-understands=address,address6,balloon$([[ $IMAGE_KIND == debian ]] || echo ,volume)
+understands=$(understood)
 kernel-version=${KERNEL_PACKAGE#linux-image-}
 inputs=$IMAGE_INPUTS
 TEXT
   sed 's/^\([^ ]*\) /package.\1=/' "$PLAN"
 }
 
+understood() {
+  case $IMAGE_KIND in
+    loader) echo address,address6,balloon,pci ;;
+    debian) echo address,address6,balloon ;;
+    *) echo address,address6,balloon,volume ;;
+  esac
+}
+
 # no4lvl, nokaslr: always the same page table format and addresses. notests: cipher self-tests take half of the boot time.
 # On amd64, mitigations only cost time, a random stack offset logs a clock read for each system call, and there is no 32-bit mode.
 # Without reboot=acpi, Linux would reboot through a BIOS.
 kernel_arguments() {
+  [[ $IMAGE_KIND != loader ]] || { loader_arguments && return; }
   local arguments="earlycon=sbi no4lvl"
   [[ $IMAGE_ARCH != amd64 ]] || arguments="earlyprintk=ttyS0 mitigations=off randomize_kstack_offset=off ia32_emulation=false reboot=acpi"
   # Memory in pieces of 64 KiB needs fewer page faults, and fewer mappings in the host.

@@ -18,6 +18,10 @@ lay_out_image() {
     say "dependencies come without manuals, translations, systemd's files and iconv's character sets; --package NAME keeps all of one"
   take_kernel "$tree" "$kernel"
   take_volume_files "$tree"
+  if [[ $IMAGE_KIND == loader ]]; then
+    add_loader_files "$tree"
+    return
+  fi
   add_own_files "$tree"
   run_logged "$log" build_programs "$LINUX/programs" "$tree/usr/share/vmft" || fail_for_step "build the guest's programs" "$log"
   [[ $IMAGE_KIND != runtime ]] || add_runtime_files "$tree"
@@ -103,7 +107,7 @@ take_volume_files() (
 
 # The list in the file modules: "STAGE MODULE" per line.
 wanted_modules() {
-  sed -e '/^#/d' "$LINUX/modules"
+  if [[ $IMAGE_KIND == loader ]]; then sed -e '/^#/d' "$LOADER/modules"; else sed -e '/^#/d' "$LINUX/modules"; fi
   [[ $IMAGE_KIND != runtime ]] || sed -e '/^#/d' "$RUNTIME/modules"
 }
 
@@ -130,7 +134,7 @@ take_kernel() {
 # Prints the module's file name in the image. The runtime's modules are on a disk, so they cost no memory.
 add_module() {
   local file=$1 folder=$2 stage=$3
-  if [[ ($stage == boot || $IMAGE_KIND == runtime) && $file == *.xz ]]; then
+  if [[ ($stage == boot || $IMAGE_KIND =~ runtime|loader) && $file == *.xz ]]; then
     xz -dc "$file" >"$folder/$(basename "$file" .xz)"
     basename "$file" .xz
   else

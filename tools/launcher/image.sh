@@ -2,11 +2,12 @@
 # vmft image: builds Linux guests from Debian packages. This part reads the options, allows one build at a time and skips the work
 # if nothing changed. The rest is in guest-images/linux: packages.sh downloads, tree.sh lays out the root file system, pack.sh
 # packs it. guest-images/debian/disk.sh adds a disk with an installed Debian, and guest-images/runtime/parts.sh builds the parts of
-# a guest with services.
+# a guest with services. guest-images/loader/build.sh builds what boots a disk.
 
 LINUX=$VMFT_HOME/guest-images/linux
 DEBIAN=$VMFT_HOME/guest-images/debian
 RUNTIME=$VMFT_HOME/guest-images/runtime
+LOADER=$VMFT_HOME/guest-images/loader
 IMAGE_CACHE=''
 # What guest-images/linux/workloads/programs needs.
 BENCH_PACKAGES=(xz-utils zstd bzip2 lua5.4 perl python3 ruby gawk jq sqlite3 gcc libc6-dev libstb-dev nodejs openssl)
@@ -72,6 +73,7 @@ image_command() {
   case ${1-} in
     linux | debian) build_image "$@" ;;
     --parts) shift && source_image_parts && build_parts_of_service "${@/#--amd64/--arch=amd64}" ;; # as release 1.1 calls it
+    --loader) shift && source_image_parts && build_loader "$@" ;;
     symbols) shift && fetch_symbols "$@" ;;
     -h | --help) image_usage ;;
     '')
@@ -85,7 +87,7 @@ image_command() {
 # describes_service KIND [OPTION]...
 describes_service() {
   case ${1-} in
-    '' | debian | symbols | --parts | -h | --help) return 1 ;;
+    '' | debian | symbols | --parts | --loader | -h | --help) return 1 ;;
     linux) [[ " $* " =~ \ (--(container|file|copy|env)[\ =]|--\ ) ]] ;;
     *) (($# > 1)) ;;
   esac
@@ -231,7 +233,7 @@ ensure_guest() {
 
 source_image_parts() {
   local part
-  for part in "$LINUX"/{packages,tree,pack,native}.sh "$DEBIAN/disk.sh" "$RUNTIME"/{parts,layer}.sh; do
+  for part in "$LINUX"/{packages,tree,pack,native}.sh "$DEBIAN/disk.sh" "$RUNTIME"/{parts,layer}.sh "$LOADER/build.sh"; do
     # shellcheck source=/dev/null
     source "$part"
   done
@@ -256,6 +258,10 @@ choose_image() {
     # shellcheck disable=SC2034  # for packages.sh
     TOOL_PACKAGES=("${RUNTIME_PACKAGES[@]}") VOLUME_FILES+=("${RUNTIME_FILES[@]}")
     IMAGE_FOLDER=$(cache_dir)/services/runtimes/$(image_inputs)
+  elif [[ $IMAGE_KIND == loader ]]; then
+    # shellcheck disable=SC2034
+    TOOL_PACKAGES=("${LOADER_PACKAGES[@]}") VOLUME_FILES=("${LOADER_FILES[@]}") IMAGE_MEMORY=1024
+    IMAGE_FOLDER=$(cache_dir)/loaders/$(image_inputs)
   fi
   check_image_options
   IMAGE_INPUTS=$(image_inputs)
@@ -380,6 +386,7 @@ image_inputs() {
     printf '%s\n' "$LINUX_SUITE$(guest_suffix "$IMAGE_ARCH")" "$IMAGE_NAME" "$IMAGE_SERVICE" "$IMAGE_MEMORY" "$IMAGE_SIZE" "$IMAGE_KEYS" "${IMAGE_PACKAGES[@]}"
     [[ $IMAGE_KIND != debian ]] || { (cd "$DEBIAN" && sha256sum -- *) && own_files_inputs; }
     [[ $IMAGE_KIND != runtime ]] || (cd "$RUNTIME" && find . -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum)
+    [[ $IMAGE_KIND != loader ]] || (cd "$LOADER" && find . -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum)
     cd "$LINUX" && find . -type f ! -name '*.md' ! -name compare-with-qemu -print0 | LC_ALL=C sort -z | xargs -0 sha256sum
   } | sha256sum | cut -c 1-64
 }

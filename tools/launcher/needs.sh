@@ -30,6 +30,7 @@ why() {
     nbdinfo) echo "libnbd tools: read and copy served disks" ;;
     nbdkit) echo "nbdkit: the disk server that tests and benchmarks compare with" ;;
     qemu-system-*) echo "QEMU: the reference for gdb sessions" ;;
+    qemu-img) echo "qemu-img: reads the disk of a virtual machine" ;;
     qemu-io) echo "QEMU disk tools: exercise served disks" ;;
     fio) echo "fio: disk load with verification, and disk benchmarks" ;;
     wirefilter) echo "VDE wirefilter: delays the links between the hosts of tools/lab" ;;
@@ -71,7 +72,7 @@ packages_of() {
     nbdinfo) echo libnbd-bin ;;
     qemu-system-riscv64) echo qemu-system-misc ;;
     qemu-system-x86_64) echo qemu-system-x86 ;;
-    qemu-io) echo qemu-utils ;;
+    qemu-io | qemu-img) echo qemu-utils ;;
     wirefilter) echo vde-wirefilter ;;
     ssh) echo openssh-client ;;
     dtc) echo device-tree-compiler ;;
@@ -160,11 +161,13 @@ extra_needs() {
   esac
 }
 
-# service_needs COMMAND ARGUMENT...: for a guest with services.
+# service_needs COMMAND ARGUMENT...: for a guest with services, or a disk.
 service_needs() {
   local options=" $* "
   [[ $1 =~ ^(up|protect|run|image)$ && ! ${options%% -- *}\  =~ \ (-h|--help)\  ]] || return 0
-  if [[ ${options%% -- *} =~ \ (--container|--file|-f)[\ =] ]]; then
+  if [[ ${options%% -- *}\  =~ \.(qcow2|vmdk|vhdx|raw|img|iso)\  && ! $options =~ \ --(disk|volume-from|kernel|initrd)[\ =] ]]; then
+    echo qemu-img
+  elif [[ ${options%% -- *} =~ \ (--container|--file|-f)[\ =] ]]; then
     echo sqfstar skopeo
   elif [[ $options =~ \ --(package|copy)[\ =] ]]; then
     echo sqfstar

@@ -15,7 +15,7 @@ import vmft.core.Program;
 import vmft.demo.scenario.ArchitectureOption;
 import vmft.demo.scenario.FailoverDemo;
 import vmft.demo.scenario.Workload;
-import vmft.machine.MachineConfig;
+import vmft.machine.Architecture;
 
 /** {@code vmft demo linux}: a TCP connection and a shell survive the loss of their host. */
 @Command(
@@ -47,7 +47,7 @@ public final class DemoLinuxCommand extends FailoverDemo {
   protected void checkOptions() {
     super.checkOptions();
     if (memoryMib != null) {
-      Ranges.require("--memory", memoryMib, 64, MachineConfig.MAX_MEMORY_MIB);
+      Ranges.require("--memory", memoryMib, 64, Architecture.RISCV64.maxMemoryMiB);
     }
     guest =
         LinuxBoot.guest(

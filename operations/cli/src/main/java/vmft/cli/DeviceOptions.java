@@ -87,7 +87,7 @@ final class DeviceOptions {
       description =
           "The virtio devices in the order of their addresses, from 0x10001000 on: disk, net, rng,"
               + " console, balloon, or none for an empty slot (default disk,net,rng,console, and balloon for the guests of vmft image). With legacy,"
-              + " they speak the protocol from before virtio 1.0.")
+              + " they speak the protocol from before virtio 1.0. With pci=CARD, as in pci=ens3,disk,net, an amd64 machine has them on a PCI bus.")
   private String virtio;
 
   @Spec(Spec.Target.MIXEE)
@@ -135,7 +135,7 @@ final class DeviceOptions {
           config.withSlots(
               virtio == null
                   ? config.slots().withMoreDisks(furtherDisks().size())
-                  : VirtioSlots.parse(virtio));
+                  : chosenSlots(config.slots()));
       MachineConfig withConsole = placed.withConsole(Console.of(console));
       return disk == null || (isRemote() && !withOutsideDisk)
           ? withConsole
@@ -143,6 +143,12 @@ final class DeviceOptions {
     } catch (IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
     }
+  }
+
+  /** A guest that needs PCI keeps it. */
+  private VirtioSlots chosenSlots(VirtioSlots usual) {
+    VirtioSlots chosen = VirtioSlots.parse(virtio);
+    return chosen.pci().or(usual::pci).map(chosen::onPci).orElse(chosen);
   }
 
   /** The server of the disk; empty if it has none. */

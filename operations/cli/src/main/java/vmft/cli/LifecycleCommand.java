@@ -104,7 +104,7 @@ abstract class LifecycleCommand extends Subcommand {
     @Option(
         names = "--power-off",
         description =
-            "Power the machine off instead of saving it. Services end first, if they can; any other guest loses what it has not flushed.")
+            "Power the machine off instead of saving it. Services end first, and a disk's system gets its power button; any other guest loses what it has not flushed.")
     private boolean powersOff;
 
     @Override
@@ -138,7 +138,17 @@ abstract class LifecycleCommand extends Subcommand {
       }
       ServiceOperator services = new ServiceOperator(registry, machine, notes);
       boolean hasServices = now.has(Blueprint::hasServices);
-      if (hasServices ? !services.powerOff() : registry.readMachine(machine).hasReplica()) {
+      if (now.has(Blueprint::bootsDisk)) {
+        notes.accept(
+            "Pressing the power button of %s. It has %d minutes to shut down."
+                .formatted(machine, ServiceOperator.SHUTDOWN_TIMEOUT.toMinutes()));
+        if (!services.pressPowerButton()) {
+          notes.accept(
+              "WARNING: %s has not shut down, so its power is cut. Its system needs systemd-logind or acpid"
+                  .formatted(machine));
+          services.cutPower();
+        }
+      } else if (hasServices ? !services.powerOff() : registry.readMachine(machine).hasReplica()) {
         notes.accept(
             (hasServices
                     ? "WARNING: the services of %s have not ended, so its power is cut"

@@ -148,8 +148,7 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
         LocalHostOptions.of(machine, up.command().spec)
             .hosts(machine, lock, folder, this::replicaOptions)) {
       MachineOptions guest = up.machine();
-      boolean temporary =
-          !machine.keepsHosts() && guest.services().isEmpty() && !up.upOptions().keepsData();
+      boolean temporary = !machine.keepsHosts() && up.keepsNothing();
       Optional<EmbeddedHosts.Image> image =
           temporary && !up.command().isGiven("--disk")
               ? Optional.ofNullable(guest.files().disk())

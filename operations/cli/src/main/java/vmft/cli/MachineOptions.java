@@ -13,16 +13,19 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import vmft.cli.disk.ForeignDisk;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Program;
 import vmft.core.Term;
 import vmft.core.VmftException;
+import vmft.host.records.Setting;
 import vmft.image.GuestFiles;
 import vmft.image.GuestImage;
 import vmft.log.MachineIdentity;
 import vmft.machine.Architecture;
 import vmft.machine.Board;
+import vmft.machine.CardName;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.machine.MachineConfig.Cpu;
@@ -49,7 +52,7 @@ public final class MachineOptions {
       paramLabel = "GUEST",
       description =
           "The name of a guest, such as hello, kv or linux-redis-server; a folder with a"
-              + " guest.properties; or a kernel file (Linux Image, ELF or flat binary). With --package, --container or --file, a new name.")
+              + " guest.properties; a kernel file (Linux Image, ELF or flat binary); or a disk (raw, qcow2, VMDK or VHDX). With --package, --container or --file, a new name.")
   private String guest;
 
   @Mixin private FileOptions fileOptions;
@@ -120,7 +123,16 @@ public final class MachineOptions {
 
   @Mixin private DeviceOptions devices;
 
+  @Mixin private LoaderOptions loaderOptions;
+
   private GuestFolder folder;
+
+  /** Null unless the guest is a disk that has been copied. */
+  private DiskGuest diskGuest;
+
+  /** The name of a disk's machine, once the guest is the loader or none; else null. */
+  private String diskName;
+
   private GuestImage loaded;
   private MachineConfig inside;
 
@@ -162,6 +174,52 @@ public final class MachineOptions {
     loaded = null;
   }
 
+  /** The guest's file, if it is a disk that has not been copied yet. */
+  Optional<Path> foreignDisk() {
+    return Optional.ofNullable(guest).map(Path::of).filter(ForeignDisk::isOne);
+  }
+
+  /** Refuses wrong options before a disk is copied, which may take long. */
+  void checkForDisk() {
+    if (wanted == Architecture.RISCV64) {
+      throw VmftException.badInput("a disk as the guest needs amd64; leave --arch out");
+    }
+    var unused = loaderOptions.settings();
+  }
+
+  /** The typed disk has been copied. The loader is the guest from now on. */
+  void useDisk(DiskGuest copied) {
+    diskName = guestName();
+    diskGuest = copied;
+    mac = mac != null ? mac : copied.found().mac().map(Object::toString).orElse(null);
+    useGuest(copied.loader());
+  }
+
+  /** The typed disk means only the machine that has been made of it. */
+  void useMachineOfDisk() {
+    diskName = guestName();
+    guest = null;
+    wanted = wanted == Architecture.AMD64 ? null : wanted;
+    forgetLoaded(Optional.empty());
+  }
+
+  /** The copy of a disk that is the guest. */
+  Optional<Path> copiedDisk() {
+    return Optional.ofNullable(diskGuest).map(DiskGuest::image);
+  }
+
+  LoaderOptions loaderOptions() {
+    return loaderOptions;
+  }
+
+  /** The name of the network card, for a guest with PCI. */
+  CardName card() {
+    return loaderOptions
+        .card()
+        .or(() -> Optional.ofNullable(diskGuest).flatMap(it -> it.found().card()))
+        .orElse(CardName.USUAL);
+  }
+
   /** The name that was typed is that of a guest which has not been built. */
   void forgetGuest() {
     guest = null;
@@ -188,6 +246,7 @@ public final class MachineOptions {
   static boolean isSetting(OptionSpec option) {
     return belongsTo(MachineOptions.class, option)
         || belongsTo(DeviceOptions.class, option)
+        || belongsTo(LoaderOptions.class, option)
         || belongsTo(FurtherDisksOption.class, option);
   }
 
@@ -202,7 +261,13 @@ public final class MachineOptions {
 
   /** The guest's files. A folder's own files give way to those that options name. */
   public GuestFiles files() {
-    GuestFiles named = fileOptions.files();
+    GuestFiles named = fileOptions.files().withDisk(copiedDisk().orElse(null));
+    if (foreignDisk().isPresent()) {
+      throw VmftException.badInput(
+          Program.named(
+              "%s is a disk, which only ./vmft up and ./vmft run boot; or name its kernel with --kernel"),
+          guest);
+    }
     if (guest != null && !GuestFolder.isOne(Guests.resolve(guest()))) {
       if (named.kernel() != null) {
         throw VmftException.badInput(
@@ -282,7 +347,7 @@ public final class MachineOptions {
   }
 
   public MachineConfig config() {
-    devices.useDisk(folder().files().disk());
+    devices.useDisk(copiedDisk().orElse(folder().files().disk()));
     return config(true);
   }
 
@@ -343,13 +408,14 @@ public final class MachineOptions {
     try {
       MachineConfig config =
           MachineConfig.DEFAULT
+              .withCpu(cpu())
               .withMemoryMiB(
                   firstOf(memory, folder().memoryMiB(), MachineConfig.DEFAULT_MEMORY_MIB))
               .withMac(mac == null ? MachineConfig.DEFAULT_MAC : MacAddress.parse(mac))
-              .withBootArguments(bootArguments())
-              .withCpu(cpu())
+              .withBootArguments(
+                  bootArguments() + (withOutsideDisk ? loaderOptions.arguments() : ""))
               .withHarts(harts)
-              .withSlots(reportsFreeMemory() ? VirtioSlots.WITH_BALLOON : VirtioSlots.DEFAULT)
+              .withSlots(slots())
               .withSemihosting(semihosting);
       return devices.addTo(noReboot ? config.withoutRestart() : config, withOutsideDisk);
     } catch (IllegalArgumentException e) {
@@ -357,7 +423,26 @@ public final class MachineOptions {
     }
   }
 
+  private VirtioSlots slots() {
+    VirtioSlots slots = reportsFreeMemory() ? VirtioSlots.WITH_BALLOON : VirtioSlots.DEFAULT;
+    if (understands("pci")) {
+      return slots.onPci(card());
+    }
+    for (Setting setting : loaderOptions.settings().keySet()) {
+      if (hasGuest()) {
+        throw VmftException.badInput("%s needs a disk as the guest", setting.option());
+      }
+    }
+    return slots;
+  }
+
   private Cpu cpu() {
+    if (cpu == null
+        && !hasGuest()
+        && memory != null
+        && memory > Architecture.RISCV64.maxMemoryMiB) {
+      return Cpu.X86_64_V3; // the options are for a machine that exists, which checks them again
+    }
     Cpu chosen = cpu == null ? engine.cpu(architecture()) : Cpu.of(cpu);
     if (chosen.architecture() != architecture() && (hasGuest() || wanted != null)) {
       throw VmftException.badInput(
@@ -482,7 +567,16 @@ public final class MachineOptions {
 
   /** The name of the guest, or its file, for people. */
   public String guestName() {
-    Path file = guest == null ? null : Path.of(guest()).getFileName();
+    if (diskName != null) {
+      return diskName;
+    }
+    Path file =
+        guest == null
+            ? null
+            : foreignDisk()
+                .map(ForeignDisk::nameOf)
+                .map(Path::of)
+                .orElse(Path.of(guest()).getFileName());
     return file == null
         ? "machine"
         : file.toString().replaceFirst("\\.elf$", "").replaceAll("[^\\w.-]", "_");

@@ -28,7 +28,7 @@ public final class OptionGroups implements IHelpSectionRenderer {
       Health checks: --health-cmd --health-interval --health-timeout --health-retries \
       --health-start-period --health-start-interval --no-healthcheck
       Network: --publish --address --gateway --dns --bridge --switch --mac
-      Disks: --volume --volume-from --disk --disk-reads
+      Disks: --volume --volume-from --disk --disk-reads --boot-entry --card-name
       Protection: --backups --durable --keep --keep-dead --silence-limit --max-silence --digest-every \
       --full-digest-each
       Changes to an existing machine: --dry-run --update-order --new --discard-memory --discard-disk --no-durable \

@@ -156,6 +156,12 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
           option -> ServiceOptions.isOne(option) || option.longestName().equals("--volume"),
           " cannot be combined with --from: the machine keeps its guest");
     }
+    if (from == null && own.machine().foreignDisk().isPresent()) {
+      DiskGuest.prepare(own.machine(), this);
+      note(
+          Program.named(
+              "The guest changes only the copy, which is deleted at the end. ./vmft up keeps it."));
+    }
     service.buildFor(
         own.machine(), () -> ArchitectureFacts.of(LocalMachine.named(own.machine().guestName())));
     Optional<ServiceGuest> services = from == null ? own.machine().services() : Optional.empty();

@@ -6,7 +6,7 @@ import java.util.Optional;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.host.records.VolumeSetting;
-import vmft.machine.MachineConfig;
+import vmft.machine.Architecture;
 import vmft.service.Application;
 import vmft.service.Mount;
 import vmft.service.guest.GuestBuilder;
@@ -63,10 +63,14 @@ record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<St
    * @param mib null if no option names it
    */
   static void requireMemory(Integer mib) {
-    if (mib != null && (mib < GuestBuilder.MIN_MEMORY_MIB || mib > MachineConfig.MAX_MEMORY_MIB)) {
+    if (mib != null
+        && (mib < GuestBuilder.MIN_MEMORY_MIB || mib > Architecture.AMD64.maxMemoryMiB)) {
       throw VmftException.badInput(
-          "--memory: a machine with services needs %d to %d MiB, not %d",
-          GuestBuilder.MIN_MEMORY_MIB, MachineConfig.MAX_MEMORY_MIB, mib);
+          "--memory: a machine with services needs %d to %d MiB, or up to %d on amd64, not %d",
+          GuestBuilder.MIN_MEMORY_MIB,
+          Architecture.RISCV64.maxMemoryMiB,
+          Architecture.AMD64.maxMemoryMiB,
+          mib);
     }
   }
 

@@ -119,6 +119,31 @@ record UpArguments(
         : new ServiceUpdate(this, Optional.empty(), true).run(facts);
   }
 
+  /**
+   * Copies the disk that is the guest. A machine that exists keeps its volume, which is newer.
+   *
+   * @param exists whether a machine has the name
+   */
+  void useDisk(boolean exists) throws InterruptedException {
+    if (exists && !upOptions.discardsDisk()) {
+      command.note(
+          Program.named(
+                  "%s exists, and keeps its own disk. For a new machine from %s, add --name, or first: ./vmft remove %1$s --discard")
+              .formatted(name(), machine.foreignDisk().orElseThrow()));
+      machine.useMachineOfDisk();
+    } else if (upOptions.isDry()) {
+      throw VmftException.badInput(
+          "--dry-run is for services; a new machine from a disk always boots");
+    } else {
+      DiskGuest.prepare(machine, command);
+    }
+  }
+
+  /** Whether nothing of a new machine outlives its replicas. */
+  boolean keepsNothing() {
+    return machine.services().isEmpty() && machine.copiedDisk().isEmpty() && !upOptions.keepsData();
+  }
+
   /** Ends a command that has updated the machine of another one. */
   int endUpdated() {
     command.println(name() + " is updated.");
@@ -169,6 +194,10 @@ record UpArguments(
    */
   int onThisComputer(boolean anotherOne, Optional<Path> logs) throws InterruptedException {
     checkForThisComputer();
+    if (machine.foreignDisk().isPresent()) {
+      LocalMachine known = LocalMachine.named(name());
+      useDisk(known.exists());
+    }
     if (service.areGiven()) {
       service.check(machine.guest());
     }
@@ -197,8 +226,7 @@ record UpArguments(
       machine.useMac(Blueprints.macOf(MachineId.create(local.name())));
     }
     LocalUp start = new LocalUp(this, logs, update);
-    boolean keepsNothing = machine.services().isEmpty() && !upOptions.keepsData();
-    return anotherOne && keepsNothing && !upOptions.detaches() && !command.isGiven("--name")
+    return anotherOne && keepsNothing() && !upOptions.detaches() && !command.isGiven("--name")
         ? start.runAnother(local.name())
         : start.run(local);
   }

@@ -42,7 +42,7 @@ import vmft.host.records.Fleet;
       "      --volume /data:1G --publish 8080:8000 -- python3 /shop/app.py",
       "  ${vmft} up cache --container redis:8 --publish 6379:6379",
       "  ${vmft} up blog --file compose.yaml --address 192.168.1.50 --detach",
-      "  ${vmft} up linux-redis-server --volume /data:1G --publish 6379:6379 --detach"
+      "  ${vmft} up my.qcow2 --memory 8G --address 192.168.1.50 --detach"
     })
 final class UpCommand extends Subcommand {
   @Mixin private ReplicaOptions own;
@@ -68,6 +68,9 @@ final class UpCommand extends Subcommand {
   }
 
   private int start(Registry registry, UpArguments up) throws IOException, InterruptedException {
+    if (own.machine().foreignDisk().isPresent()) {
+      up.useDisk(read(registry).machine(up.name()).blueprint().isPresent());
+    }
     if (service.areGiven()) {
       service.check(own.machine().guest());
     }

@@ -100,7 +100,7 @@ final class UpOptions {
       paramLabel = "PATH:SIZE",
       description =
           "Add a disk that is a file on the host of each replica, such as /data:2G. A small Linux"
-              + " guest mounts it at PATH. A Debian guest boots from its volume; /:8G enlarges that. A machine with services always has one: /volume:4G.")
+              + " guest mounts it at PATH. A disk or a Debian guest becomes the volume; /:8G enlarges that. A machine with services always has one: /volume:4G.")
   private VolumeSetting volume;
 
   @Option(
@@ -204,6 +204,11 @@ final class UpOptions {
     return discardsMemory || !discardedDisks.isEmpty() || content != null || changesArchitecture;
   }
 
+  /** Whether the options give up the disk of a machine that exists. */
+  boolean discardsDisk() {
+    return !discardedDisks.isEmpty();
+  }
+
   /** Whether the options give the machine anything that outlives its replicas. */
   boolean keepsData() {
     return volume != null || durable || content != null;
@@ -274,6 +279,7 @@ final class UpOptions {
     Map<Setting, String> settings =
         Blueprints.settings(machine.configWithoutOutsideDisk(), machine.engine());
     settings.putAll(machine.devices().outsideDisk());
+    settings.putAll(machine.loaderOptions().settings());
     putIfGiven(settings, Setting.VOLUME, volume);
     putIfGiven(settings, Setting.SWITCH, network.network());
     putIfGiven(settings, Setting.BRIDGE, network.bridge());
@@ -363,7 +369,8 @@ final class UpOptions {
                 content != null)
             .withBackups(backups(local))
             .changingArchitecture(changesArchitecture),
-        new Operator.Sources(files, image, machine.separateDisk()));
+        new Operator.Sources(
+            files, image, machine.separateDisk(), machine.copiedDisk().isPresent()));
   }
 
   /** 0 without the option. */

@@ -26,7 +26,7 @@ class ServiceOptionsTest {
       run shop --copy src -- true                         | expected FROM:TO
       run shop --copy src:/ -- true                       | nothing can be mounted at /
       run shop --copy src:/data --volume /data:1G -- true | already the place
-      run shop --memory 64 -- true                        | needs 192 to 4096 MiB, not 64
+      run shop --memory 64 -- true                        | needs 192 to 4096 MiB, or up to 65536 on amd64, not 64
       run shop --container ./none --package python3       | choose one of --container and --package
       run shop --file missing.yaml                        | cannot read missing.yaml
       run shop --file missing.yaml --publish 80:80        | --publish cannot be combined with --file

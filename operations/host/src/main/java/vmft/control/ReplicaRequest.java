@@ -19,9 +19,9 @@ import vmft.json.Json;
  * <p>In an order, KEY is that key in hexadecimal, and the argument is in Base64:
  *
  * <ul>
- *   <li>{@code order KIND KEY}, with FAILOVER, UNPROTECT, REPROTECT, RESET, POWER_OFF, DROP_BACKUP
- *       or LOOK, and {@code order DISMISS KEY ID}: the replica carries the order out, and answers
- *       with its report.
+ *   <li>{@code order KIND KEY}, with FAILOVER, UNPROTECT, REPROTECT, RESET, POWER_OFF,
+ *       POWER_BUTTON, DROP_BACKUP or LOOK, and {@code order DISMISS KEY ID}: the replica carries
+ *       the order out, and answers with its report.
  *   <li>{@code order SNAPSHOT KEY GUEST}: the answer is a snapshot file.
  *   <li>{@code order MAIL KEY REQUEST}: a live replica returns the guest's answer.
  *   <li>{@code order STOCK KEY FILE}: {@code busy}, or {@code done} once the host has the file.
@@ -63,6 +63,8 @@ public record ReplicaRequest(Kind kind, String argument) {
     RESET,
     /** Switch the machine off without asking its guest. */
     POWER_OFF,
+    /** Ask a guest that is a disk to shut down. */
+    POWER_BUTTON,
     /** Save the machine in the file that the argument names, while it runs on. */
     SNAPSHOT,
     /** Save the machine there, and end. */
@@ -96,6 +98,7 @@ public record ReplicaRequest(Kind kind, String argument) {
           Kind.REPROTECT,
           Kind.RESET,
           Kind.POWER_OFF,
+          Kind.POWER_BUTTON,
           Kind.DROP_BACKUP,
           Kind.LOOK);
 

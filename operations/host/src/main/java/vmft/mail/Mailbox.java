@@ -14,8 +14,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import vmft.core.Term;
-import vmft.packet.Contact;
+import vmft.packet.FilteredSink;
 import vmft.packet.FrameSink;
 
 /** A replica's end of the mail. It stands between the machine and its cable. Thread-safe. */
@@ -63,37 +62,7 @@ public final class Mailbox {
 
   /** Takes the mail out of what the machine transmits. */
   public FrameSink before(FrameSink cable) {
-    return new FrameSink() {
-      @Override
-      public boolean send(byte[] frame) {
-        return takes(frame) || cable.send(frame);
-      }
-
-      @Override
-      public boolean sendLater(byte[] frame) {
-        return takes(frame) || cable.sendLater(frame);
-      }
-
-      @Override
-      public void flush() {
-        cable.flush();
-      }
-
-      @Override
-      public boolean isConnected() {
-        return cable.isConnected();
-      }
-
-      @Override
-      public Contact contact() {
-        return cable.contact();
-      }
-
-      @Override
-      public void showTerm(Term term) {
-        cable.showTerm(term);
-      }
-    };
+    return new FilteredSink(cable, this::takes);
   }
 
   private boolean takes(byte[] frame) {

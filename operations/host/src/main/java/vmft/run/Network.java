@@ -11,11 +11,13 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.host.records.Reach;
 import vmft.mail.Mailbox;
+import vmft.net.GuestAddress;
 import vmft.net.address.Lan;
 import vmft.net.netty.SwitchClient;
 import vmft.net.tap.AddressPort;
 import vmft.net.tap.BridgePort;
 import vmft.net.tap.HostPort;
+import vmft.packet.FilteredSink;
 import vmft.packet.FrameSink;
 import vmft.packet.MacAddress;
 import vmft.replica.runtime.NetworkInput;
@@ -27,9 +29,23 @@ import vmft.tls.TlsSettings;
  * The machine's cable.
  *
  * @param cable null if the machine has no network
+ * @param address empty if vmft does not know which address the guest needs
  */
-public record Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gateway>> gateways)
+public record Network(
+    FrameSink cable,
+    Runnable unplug,
+    Supplier<List<Reach.Gateway>> gateways,
+    Optional<GuestAddress> address)
     implements AutoCloseable {
+  public Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gateway>> gateways) {
+    this(cable, unplug, gateways, Optional.empty());
+  }
+
+  /** The same cable, for a guest that needs this address. */
+  public Network expecting(Optional<GuestAddress> needed) {
+    return new Network(cable, unplug, gateways, needed);
+  }
+
   public Network(FrameSink cable, Runnable unplug) {
     this(cable, unplug, List::of);
   }
@@ -41,14 +57,20 @@ public record Network(FrameSink cable, Runnable unplug, Supplier<List<Reach.Gate
         gateways.get(),
         disk.fault().orElse(null),
         null,
-        port.flatMap(HostPort::warning).orElse(null),
+        address
+            .flatMap(GuestAddress::warning)
+            .or(() -> port.flatMap(HostPort::warning))
+            .orElse(null),
         disk.report().orElse(null),
         port.map(HostPort::contact).orElse(null),
         port.flatMap(HostPort::gap).orElse(null));
   }
 
   World world(GuestConsole console, Mailbox mail) {
-    return new World(mail.before(cable == null ? frame -> false : cable), console);
+    FrameSink plain = cable == null ? frame -> false : cable;
+    return new World(
+        mail.before(address.<FrameSink>map(it -> new FilteredSink(plain, it::takes)).orElse(plain)),
+        console);
   }
 
   @Override

@@ -254,6 +254,10 @@ public final class ReplicaControl implements Responder, AutoCloseable {
                 ? press(Command.RESET)
                 : report("it has --no-reboot, so a reset would switch it off");
         case POWER_OFF -> press(Command.POWER_OFF);
+        case POWER_BUTTON ->
+            MachineConfig.parse(machine.configuration()).slots().pci().isPresent()
+                ? press(Command.POWER_BUTTON)
+                : report("it has no power button");
         case SNAPSHOT -> save(Path.of(request.argument()), guestFiles, false);
         case SUSPEND -> suspend(Path.of(request.argument()));
         case DROP_BACKUP -> change(LiveReplica::dropBackups);

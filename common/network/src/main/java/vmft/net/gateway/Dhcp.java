@@ -1,6 +1,7 @@
 package vmft.net.gateway;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import vmft.net.GatewayPort;
@@ -9,8 +10,31 @@ import vmft.packet.Ipv4Packet;
 import vmft.packet.UdpDatagram;
 
 /** Gives the guest its one address, without a time limit (RFC 2131). */
-final class Dhcp {
-  static final int SERVER_PORT = 67;
+public final class Dhcp {
+  /**
+   * What the guest gets.
+   *
+   * @param routers at most one
+   */
+  public record Lease(
+      Ipv4Address guest,
+      Ipv4Address netmask,
+      Ipv4Address server,
+      List<Ipv4Address> routers,
+      List<Ipv4Address> nameServers,
+      int mtu) {
+    /** That behind published ports. */
+    public static final Lease OF_GATEWAY =
+        new Lease(
+            GatewayPort.GUEST,
+            GatewayPort.NETMASK,
+            GatewayPort.GATEWAY,
+            List.of(GatewayPort.GATEWAY),
+            List.of(GatewayPort.NAMESERVER),
+            GatewayPort.MTU);
+  }
+
+  public static final int SERVER_PORT = 67;
   private static final int CLIENT_PORT = 68;
 
   private static final int YOUR_ADDRESS = 16;
@@ -26,6 +50,7 @@ final class Dhcp {
   private static final byte NETMASK = 1;
   private static final byte ROUTER = 3;
   private static final byte NAME_SERVER = 6;
+  private static final byte MTU = 26;
   private static final byte REQUESTED_ADDRESS = 50;
   private static final byte LEASE_SECONDS = 51;
   private static final byte TYPE = 53;
@@ -42,35 +67,44 @@ final class Dhcp {
   private Dhcp() {}
 
   /** Empty if the message needs no answer from this server. */
-  static Optional<Ipv4Packet> answer(byte[] request) {
+  public static Optional<Ipv4Packet> answer(byte[] request, Lease lease) {
     if (request.length < COOKIE_OFFSET || request[0] != BOOT_REQUEST) {
       return Optional.empty();
     }
-    int gateway = GatewayPort.GATEWAY.bits();
-    int guest = GatewayPort.GUEST.bits();
+    int server = lease.server.bits();
+    int guest = lease.guest.bits();
     int type = option(request, TYPE).orElse(REQUEST); // BOOTP has none
-    if ((type != DISCOVER && type != REQUEST)
-        || option(request, SERVER).orElse(gateway) != gateway) {
+    if ((type != DISCOVER && type != REQUEST) || option(request, SERVER).orElse(server) != server) {
       return Optional.empty();
     }
     boolean granted = type == DISCOVER || option(request, REQUESTED_ADDRESS).orElse(guest) == guest;
     ByteBuffer out = ByteBuffer.allocate(REPLY_BYTES).put(request, 0, HARDWARE_ADDRESS_END);
     out.put(0, BOOT_REPLY).position(COOKIE_OFFSET).putInt(COOKIE);
     out.put(TYPE).put((byte) 1).put((byte) (type == DISCOVER ? OFFER : granted ? ACK : NAK));
-    put(out, SERVER, gateway);
+    put(out, SERVER, server);
     if (granted) {
       out.putInt(YOUR_ADDRESS, guest);
       put(out, LEASE_SECONDS, -1);
-      put(out, NETMASK, GatewayPort.NETMASK.bits());
-      put(out, ROUTER, gateway);
-      put(out, NAME_SERVER, GatewayPort.NAMESERVER.bits());
+      put(out, NETMASK, lease.netmask.bits());
+      put(out, ROUTER, lease.routers);
+      put(out, NAME_SERVER, lease.nameServers);
+      if (lease.mtu != GatewayPort.MTU) {
+        out.put(MTU).put((byte) Short.BYTES).putShort((short) lease.mtu);
+      }
     }
     UdpDatagram reply = new UdpDatagram(SERVER_PORT, CLIENT_PORT, out.put(END).array());
-    return Optional.of(reply.toPacket(GatewayPort.GATEWAY, Ipv4Address.BROADCAST));
+    return Optional.of(reply.toPacket(lease.server, Ipv4Address.BROADCAST));
   }
 
   private static void put(ByteBuffer out, byte option, int value) {
     out.put(option).put((byte) Integer.BYTES).putInt(value);
+  }
+
+  private static void put(ByteBuffer out, byte option, List<Ipv4Address> addresses) {
+    if (!addresses.isEmpty()) {
+      out.put(option).put((byte) (addresses.size() * Integer.BYTES));
+      addresses.forEach(it -> out.putInt(it.bits()));
+    }
   }
 
   /** The value of an option with one or four bytes. */

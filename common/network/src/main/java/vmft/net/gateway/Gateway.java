@@ -311,7 +311,7 @@ final class Gateway implements AutoCloseable {
             datagram.destinationPort(),
             datagram.sourcePort());
     if (flow.peerPort() == Dhcp.SERVER_PORT && !destination.equals(Routes.IF_OWN)) {
-      Dhcp.answer(datagram.payload()).ifPresent(guest::send);
+      Dhcp.answer(datagram.payload(), Dhcp.Lease.OF_GATEWAY).ifPresent(guest::send);
     } else if (NameServers.isAskedBy(flow) && onlyToThisGateway) {
       dns.fromGuest(flow, datagram.payload());
     } else if (!destination.equals(MacAddress.BROADCAST)) {

@@ -40,7 +40,9 @@ class MessagesTest {
     assertThat(dhcpAnswer("350101")).contains("0a00020f", "350102", "03040a000202", "06040a000203");
     assertThat(dhcpAnswer("350103 32040a00020f")).contains("0a00020f", "350105");
     assertThat(dhcpAnswer("350103 3204c0000205")).contains("350106").doesNotContain("0a00020f");
-    assertThat(Dhcp.answer(dhcp("350103 3604c0000201"))).as("for another server").isEmpty();
+    assertThat(Dhcp.answer(dhcp("350103 3604c0000201"), Dhcp.Lease.OF_GATEWAY))
+        .as("for another server")
+        .isEmpty();
   }
 
   @Test
@@ -48,7 +50,8 @@ class MessagesTest {
     HostileInput.from(QUERY, LONGER_ANSWER, dhcp("350103 32040a00020f"))
         .feedTo(
             bytes -> {
-              Dhcp.answer(bytes).ifPresent(it -> assertThat(it.payload()).hasSizeLessThan(512));
+              Dhcp.answer(bytes, Dhcp.Lease.OF_GATEWAY)
+                  .ifPresent(it -> assertThat(it.payload()).hasSizeLessThan(512));
               if (bytes.length >= DnsQuery.HEADER_BYTES) {
                 assertThat(new DnsQuery(bytes).inDomains(List.of("lan"))).hasSizeLessThan(2);
                 new DnsQuery(QUERY)
@@ -67,7 +70,8 @@ class MessagesTest {
   }
 
   private static String dhcpAnswer(String options) {
-    return HexFormat.of().formatHex(Dhcp.answer(dhcp(options)).orElseThrow().payload());
+    return HexFormat.of()
+        .formatHex(Dhcp.answer(dhcp(options), Dhcp.Lease.OF_GATEWAY).orElseThrow().payload());
   }
 
   private static byte[] dhcp(String options) {

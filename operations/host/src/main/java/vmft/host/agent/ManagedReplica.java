@@ -35,6 +35,7 @@ import vmft.host.records.Obstacle;
 import vmft.host.records.Reach;
 import vmft.host.records.Setting;
 import vmft.log.LogEntry;
+import vmft.net.GuestAddress;
 import vmft.net.netty.GatewayClient;
 import vmft.packet.CableFault;
 import vmft.replica.Watchdog;
@@ -231,6 +232,15 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   @Override
   public Network connect(
       Services services, NetworkInput input, TlsSettings settings, EventSink sink)
+      throws InterruptedException {
+    Optional<GuestAddress> address =
+        services.published()
+            ? Optional.of(GuestAddress.behindGateways())
+            : blueprint.lan().flatMap(it -> GuestAddress.in(it, input::fromHost));
+    return plugIn(services, input, settings).expecting(address.filter(it -> blueprint.bootsDisk()));
+  }
+
+  private Network plugIn(Services services, NetworkInput input, TlsSettings settings)
       throws InterruptedException {
     if (blueprint.sharesCard()) {
       return Network.attachToCard(

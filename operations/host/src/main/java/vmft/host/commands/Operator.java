@@ -44,9 +44,17 @@ public record Operator(Registry registry, String name, Consumer<String> log) {
    * @param guest those files of the guest that this host has
    * @param volumeContent image for a new volume; null for zeros
    * @param ownDisk this host's separate disk
+   * @param isDisposable whether the image is a copy that the volume may take
    */
   public record Sources(
-      GuestFiles guest, Path volumeContent, Optional<RemoteDiskArgument> ownDisk) {
+      GuestFiles guest,
+      Path volumeContent,
+      Optional<RemoteDiskArgument> ownDisk,
+      boolean isDisposable) {
+    public Sources(GuestFiles guest, Path volumeContent, Optional<RemoteDiskArgument> ownDisk) {
+      this(guest, volumeContent, ownDisk, false);
+    }
+
     static final Sources NONE = new Sources(GuestFiles.NONE, null, Optional.empty());
   }
 

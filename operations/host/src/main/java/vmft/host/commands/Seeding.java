@@ -1,6 +1,8 @@
 package vmft.host.commands;
 
 import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -141,9 +143,23 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
             sources.volumeContent(), content.bytes(), volume);
       }
       ProvidedImage.requireWhole(sources.volumeContent(), content);
+      if (sources.isDisposable() && link(image, sources.volumeContent())) {
+        return;
+      }
       try (BlockStore copy = FileStore.create(image, content.bytes())) {
         DiskCopy.copy(content, Reserve.guard(copy, image.getParent()), DiskCopy.Progress.NONE);
       }
     }
+  }
+
+  /** Returns false if the files would lie in different file systems. */
+  private static boolean link(Path image, Path content) throws IOException {
+    try {
+      Files.createLink(image, content);
+    } catch (FileSystemException e) {
+      return false;
+    }
+    DurableFile.adopt(image);
+    return true;
   }
 }

@@ -51,6 +51,9 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
   /** Timeout for the replicas to end after their power is cut. */
   private static final Duration CUT_TIMEOUT = Duration.ofSeconds(30);
 
+  /** How long a guest gets to obey its power button, as in Proxmox. */
+  public static final Duration SHUTDOWN_TIMEOUT = Duration.ofMinutes(3);
+
   private static final long POLL_MILLIS = 500;
 
   /** See {@link ServiceCommand#makeWayFor}. */
@@ -79,18 +82,36 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
         && run(Operator.Sources.NONE, ServiceCommand::powerOff);
   }
 
-  /** Cuts the power of a machine whose services do not end, and waits until it is off. */
+  /** Asks a guest that is a disk to shut down. Returns whether the machine is off in time. */
+  public boolean pressPowerButton() throws IOException, InterruptedException {
+    return !RunningServices.hasDeadGuest(registry, name)
+        && orderUntilOff(ReplicaRequest.Kind.POWER_BUTTON, SHUTDOWN_TIMEOUT).isEmpty();
+  }
+
+  /** Cuts the power of a machine whose guest does not end, and waits until it is off. */
   public void cutPower() throws IOException, InterruptedException {
-    long end = System.nanoTime() + CUT_TIMEOUT.toNanos();
-    ReplicaRequest order = new ReplicaRequest(ReplicaRequest.Kind.POWER_OFF, null);
+    Optional<String> obstacle = orderUntilOff(ReplicaRequest.Kind.POWER_OFF, CUT_TIMEOUT);
+    if (obstacle.isPresent()) {
+      throw new IOException("%s is not off: %s".formatted(name, obstacle.get()));
+    }
+  }
+
+  /**
+   * Repeats an order, because a backup may take over before it has the entry, and a guest that
+   * boots misses its button. Returns why the machine is not off.
+   */
+  private Optional<String> orderUntilOff(ReplicaRequest.Kind kind, Duration timeout)
+      throws IOException, InterruptedException {
+    long end = System.nanoTime() + timeout.toNanos();
+    ReplicaRequest order = new ReplicaRequest(kind, null);
     String obstacle = "its replica has not ended";
     for (MachineRecord machine = registry.readMachine(name);
         machine.hasReplica();
         machine = registry.readMachine(name)) {
       if (System.nanoTime() - end > 0) {
-        throw new IOException("%s is not off: %s".formatted(name, obstacle));
+        return Optional.of(obstacle);
       }
-      try { // each time, because a backup may take over before it has the entry
+      try {
         HostAndPort live =
             machine.holder().address().orElseThrow(() -> new IOException("no replica answers"));
         obstacle =
@@ -104,6 +125,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
+    return Optional.empty();
   }
 
   /**

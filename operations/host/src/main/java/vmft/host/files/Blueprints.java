@@ -26,6 +26,7 @@ import vmft.host.records.VolumeSetting;
 import vmft.image.GuestFiles;
 import vmft.log.MachineIdentity;
 import vmft.machine.Architecture;
+import vmft.machine.CardName;
 import vmft.machine.MachineConfig;
 import vmft.machine.VirtioSlots;
 import vmft.nbd.NbdUri;
@@ -126,16 +127,31 @@ public final class Blueprints {
             .map(DiskConfig::parse);
     MachineConfig config =
         MachineConfig.DEFAULT
+            .withCpu(MachineConfig.Cpu.of(text(blueprint, Setting.CPU)))
             .withMemoryMiB(blueprint.memoryMiB())
             .withMac(MacAddress.parse(text(blueprint, Setting.MAC)))
             .withBootArguments(bootArguments(blueprint))
-            .withCpu(MachineConfig.Cpu.of(text(blueprint, Setting.CPU)))
             .withSemihosting(blueprint.get(Setting.SEMIHOSTING).isPresent())
             .withHarts(Integer.parseInt(text(blueprint, Setting.HARTS)))
-            .withSlots(VirtioSlots.parse(text(blueprint, Setting.VIRTIO)))
+            .withSlots(slots(blueprint))
             .withConsole(MachineConfig.Console.of(text(blueprint, Setting.CONSOLE_DEVICE)));
     config = image.map(config::withDisk).orElse(config);
     return blueprint.get(Setting.NO_REBOOT).isPresent() ? config.withoutRestart() : config;
+  }
+
+  private static VirtioSlots slots(Blueprint blueprint) {
+    for (Setting setting : List.of(Setting.BOOT_ENTRY, Setting.CARD_NAME)) {
+      if (blueprint.get(setting).isPresent() && !blueprint.bootsDisk()) {
+        throw new IllegalArgumentException(setting.option() + " needs a disk as the guest");
+      }
+    }
+    VirtioSlots slots = VirtioSlots.parse(text(blueprint, Setting.VIRTIO));
+    return blueprint.get(Setting.CARD_NAME).map(CardName::new).map(slots::onPci).orElse(slots);
+  }
+
+  /** The kernel argument that tells the loader of a disk which entry to start. */
+  public static String entryArgument(String entry) {
+    return "vmft.entry=" + entry;
   }
 
   /**
@@ -158,6 +174,7 @@ public final class Blueprints {
   private static String bootArguments(Blueprint blueprint) {
     return Stream.of(
             blueprint.get(Setting.APPEND).filter(it -> !it.isEmpty()),
+            blueprint.get(Setting.BOOT_ENTRY).map(Blueprints::entryArgument),
             blueprint.lan().map(Lan::kernelArguments).or(() -> dhcpArguments(blueprint)),
             blueprint.volume().filter(it -> !it.isRoot()).map(it -> "vmft.volume=" + it.path()),
             blueprint

@@ -133,6 +133,11 @@ public record Blueprint(
         .orElse(Architecture.RISCV64);
   }
 
+  /** Whether its guest is a disk with a kernel of its own. Such a machine has a power button. */
+  public boolean bootsDisk() {
+    return get(Setting.VIRTIO).filter(it -> it.startsWith("pci=")).isPresent();
+  }
+
   /** Such a machine can be told to power off, and {@code vmft up} may replace its guest. */
   public boolean hasServices() {
     return settings.containsKey(Setting.SERVICES);

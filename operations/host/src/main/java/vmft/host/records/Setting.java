@@ -40,7 +40,10 @@ public enum Setting {
    */
   LAN("--address"),
   /** {@link #YES} if a dead guest stands still instead of booting again. */
-  KEEP_DEAD("--keep-dead");
+  KEEP_DEAD("--keep-dead"),
+  // For a disk as the guest. The card's name replaces the one in VIRTIO.
+  BOOT_ENTRY("--boot-entry"),
+  CARD_NAME("--card-name");
 
   public static final String YES = "yes";
   public static final String NO = "no";

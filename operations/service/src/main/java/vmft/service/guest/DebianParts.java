@@ -28,19 +28,32 @@ public record DebianParts(Path runtime, Optional<Path> layer) {
   public static DebianParts build(
       Processor processor, List<String> packages, boolean translator, boolean refresh)
       throws IOException, InterruptedException {
+    List<String> options =
+        new ArrayList<>(
+            List.of("--parts", translator ? "--translator" : "--install", "--arch=" + processor));
+    packages.forEach(name -> options.add("--package=" + name));
+    if (refresh) {
+      options.add("--refresh");
+    }
+    List<Path> paths = image(options);
+    return new DebianParts(paths.get(0), paths.stream().skip(1).findFirst());
+  }
+
+  /** The folder of the guest that starts the kernel of a disk; see {@code guest-images/loader}. */
+  public static Path loader() throws IOException, InterruptedException {
+    return image(List.of("--loader")).get(0);
+  }
+
+  /** Returns the paths that {@code vmft image} prints. */
+  private static List<Path> image(List<String> options) throws IOException, InterruptedException {
     String home = System.getenv("VMFT_HOME");
     if (home == null) {
       throw new VmftException(
           Failure.MISSING,
           Program.named("building a guest needs vmft's launcher; type ./vmft instead of java"));
     }
-    List<String> line =
-        new ArrayList<>(List.of(Path.of(home, "vmft").toString(), "image", "--parts"));
-    line.addAll(List.of(translator ? "--translator" : "--install", "--arch=" + processor));
-    packages.forEach(name -> line.add("--package=" + name));
-    if (refresh) {
-      line.add("--refresh");
-    }
+    List<String> line = new ArrayList<>(List.of(Path.of(home, "vmft").toString(), "image"));
+    line.addAll(options);
     Process launcher =
         new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     launcher.getOutputStream().close();
@@ -49,7 +62,7 @@ public record DebianParts(Path runtime, Optional<Path> layer) {
     if (launcher.waitFor() != 0) {
       throw new Explained(launcher.exitValue());
     }
-    return new DebianParts(paths.get(0), paths.stream().skip(1).findFirst());
+    return paths;
   }
 
   /** The launcher has failed, and has said why. */

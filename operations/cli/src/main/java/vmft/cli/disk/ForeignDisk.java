@@ -1,0 +1,207 @@
+package vmft.cli.disk;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import vmft.amd64.boot.Amd64Images;
+import vmft.core.VmftException;
+import vmft.image.ElfFile;
+
+/**
+ * One file of a disk that another program has made. Such a file can name further files, even
+ * network addresses, and qemu-img opens some of them before it reports them. So this class reads
+ * those names first.
+ *
+ * @param format as qemu-img calls it
+ */
+public record ForeignDisk(Path file, String format) {
+  static final String RAW = "raw";
+  static final List<String> FORMATS = List.of(RAW, "qcow2", "vmdk", "vhdx");
+
+  /** All signatures lie within so many bytes. */
+  private static final int SAMPLE_BYTES = 0x1_0100;
+
+  private static final String SPARSE_VMDK = "KDMV";
+
+  /** By the first bytes of a file: its format. The last two are named only to refuse them. */
+  private static final Map<String, String> CONTAINERS =
+      Map.of(
+          "QFI\373",
+          "qcow2",
+          SPARSE_VMDK,
+          "vmdk",
+          "# Disk DescriptorFile",
+          "vmdk",
+          "vhdxfile",
+          "vhdx",
+          "conectix",
+          "vpc",
+          "<<< ",
+          "vdi");
+
+  /** By offset: the signatures of a partition table, XFS, ext4, Btrfs, LVM and ISO 9660. */
+  private static final Map<Integer, String> CONTENTS =
+      Map.of(
+          510,
+          "\125\252",
+          0,
+          "XFSB",
+          1080,
+          "\123\357",
+          0x1_0040,
+          "_BHRfS_M",
+          512,
+          "LABELONE",
+          0x8001,
+          "CD001");
+
+  private static final Pattern NAME =
+      Pattern.compile(
+          "(?i).*\\.(qcow2|vmdk|vhdx?|vdi|raw|iso)(\\.(gz|xz|zst|bz2))?|.*\\.(ova|vma)");
+
+  /** No kernel is so large, and no disk with a system so small. */
+  private static final long ONLY_DISKS_BYTES = 256 << 20;
+
+  /** The smallest disk whose two bytes of signature count. A kernel may have them by chance. */
+  private static final long MIN_BYTES = 1 << 20;
+
+  /** QEMU's limit for the text that lists a VMDK's files. */
+  private static final int MAX_DESCRIPTOR_BYTES = 1 << 20;
+
+  /** More than what QEMU takes for the name of such a file. */
+  private static final Pattern EXTENT = Pattern.compile("(?:FLAT|SPARSE|VMFS)\\s*\"([^\"]*)");
+
+  // Fields of a qcow2 header
+  private static final int VERSION = 4;
+  private static final int ENCRYPTION = 32;
+  private static final int INCOMPATIBLE_FEATURES = 72;
+  private static final int EXTERNAL_DATA_FILE = 1 << 2;
+
+  /** The field of a sparse VMDK's header that is 0 if the file only lists others. */
+  private static final int CAPACITY = 12;
+
+  /** Whether a guest is a disk, and not a kernel. */
+  public static boolean isOne(Path path) {
+    try {
+      if (!Files.isRegularFile(path)) {
+        return isBlockDevice(path);
+      }
+      String start = start(path, SAMPLE_BYTES);
+      ByteBuffer bytes = ISO_8859_1.encode(start);
+      if (ElfFile.isElf(bytes) || Amd64Images.recognizes(bytes) || start.startsWith("RSC\5", 56)) {
+        return false;
+      }
+      long size = Files.size(path);
+      return !formatOf(start).equals(RAW)
+          || NAME.matcher(path.toString()).matches()
+          || size >= ONLY_DISKS_BYTES
+          || (size >= MIN_BYTES
+              && CONTENTS.entrySet().stream()
+                  .anyMatch(it -> start.startsWith(it.getValue(), it.getKey())));
+    } catch (IOException e) {
+      return NAME.matcher(path.toString()).matches();
+    }
+  }
+
+  private static boolean isBlockDevice(Path path) throws IOException {
+    int typeBits = 0xf000;
+    int blockDevice = 0x6000;
+    return Files.exists(path)
+        && ((int) Files.getAttribute(path, "unix:mode") & typeBits) == blockDevice;
+  }
+
+  /** The name of its machine, unless an option has another. */
+  public static String nameOf(Path path) {
+    return path.getFileName().toString().replaceFirst("(?<=.)\\.\\w+$", "");
+  }
+
+  /** A guest can write any header to its disk. So a device, or a file that is named raw, is raw. */
+  static ForeignDisk of(Path file) throws IOException {
+    boolean isRaw =
+        !Files.isRegularFile(file) || file.toString().toLowerCase(Locale.ROOT).endsWith(".raw");
+    return new ForeignDisk(file, isRaw ? RAW : formatOf(start(file, SAMPLE_BYTES)));
+  }
+
+  private static String formatOf(String start) {
+    return CONTAINERS.entrySet().stream()
+        .filter(it -> start.startsWith(it.getKey()))
+        .map(Map.Entry::getValue)
+        .findAny()
+        .orElse(RAW);
+  }
+
+  private static String start(Path file, int bytes) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      return new String(in.readNBytes(bytes), ISO_8859_1);
+    }
+  }
+
+  /** Refuses a file that would make qemu-img open anything outside its folder. */
+  void requireConfined() throws IOException {
+    String start = start(file, MAX_DESCRIPTOR_BYTES + 1);
+    ByteBuffer header =
+        ByteBuffer.allocate(SAMPLE_BYTES)
+            .put(ISO_8859_1.encode(start).limit(Math.min(start.length(), SAMPLE_BYTES)));
+    if (!FORMATS.contains(format)) {
+      throw refusal(
+          "expected raw, qcow2, VMDK or VHDX, found %s; convert it: qemu-img convert -O qcow2 %s NEW.qcow2"
+              .formatted(format, file));
+    } else if (format.equals("qcow2") && header.getInt(ENCRYPTION) != 0) {
+      throw refusal("it is encrypted; convert it to a plain image with qemu-img");
+    } else if (format.equals("qcow2")
+        && header.getInt(VERSION) > 2
+        && (header.getLong(INCOMPATIBLE_FEATURES) & EXTERNAL_DATA_FILE) != 0) {
+      throw refusal(
+          "its data lies in another file; if you trust it, make one file of both with qemu-img convert");
+    } else if (format.equals("vmdk") && start.startsWith(SPARSE_VMDK)) {
+      requireOwnData(file);
+    } else if (format.equals("vmdk")) {
+      if (start.length() > MAX_DESCRIPTOR_BYTES) {
+        throw refusal("expected a VMDK's descriptor of at most 1 MiB, found a larger file");
+      }
+      for (MatchResult extent : EXTENT.matcher(start).results().toList()) {
+        requireOwnData(neighbour(new String(extent.group(1).getBytes(ISO_8859_1), UTF_8)));
+      }
+    }
+  }
+
+  private void requireOwnData(Path part) throws IOException {
+    String start = start(part, CAPACITY + Long.BYTES);
+    if (start.startsWith(SPARSE_VMDK) && start.chars().skip(CAPACITY).allMatch(it -> it == 0)) {
+      throw refusal(
+          "%s has no data of its own; convert the disk with qemu-img if you trust it"
+              .formatted(part.getFileName()));
+    }
+  }
+
+  /** A file that this one names. It must lie in the same folder, also after all links. */
+  Path neighbour(String name) throws IOException {
+    String shown = name.replaceAll("\\p{Cntrl}", "?");
+    Path folder = file.toAbsolutePath().getParent().toRealPath();
+    Path named = name.matches("[^:\\p{Cntrl}\ufffd]{1,500}") ? folder.resolve(name) : folder;
+    if (Files.notExists(named) && folder.equals(named.normalize().getParent())) {
+      throw refusal(
+          "it needs the file %s, which is missing; copy that to %s, too".formatted(shown, folder));
+    }
+    if (!Files.isRegularFile(named) || !folder.equals(named.toRealPath().getParent())) {
+      throw refusal(
+          "it needs %s, which is no file in its folder. If you trust it, make one file of both: qemu-img convert -O qcow2 %s NEW.qcow2"
+              .formatted(shown.substring(0, Math.min(shown.length(), 200)), file));
+    }
+    return named.toRealPath();
+  }
+
+  VmftException refusal(String reason) {
+    return VmftException.badInput("%s: %s", file, reason);
+  }
+}
