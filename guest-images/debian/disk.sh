@@ -4,14 +4,23 @@
 
 DISK_PACKAGES=('?essential' '?priority(required)' systemd-sysv udev kmod dbus iproute2 iputils-ping openssh-server less
   nano busybox-static)
+# An amd64 disk has its own kernel and GRUB, so it boots as any other disk does, also in QEMU. A riscv64 guest's kernel is outside.
+BOOT_PACKAGES=(linux-image-cloud-amd64 initramfs-tools zstd grub-pc-bin grub2-common fdisk e2fsprogs)
+# As on a PC, with the card's name of all other guests. ../linux/pack.sh gives the reasons for the rest.
+GRUB_ARGUMENTS='console=ttyS0 net.ifnames=0 mitigations=off ia32_emulation=false thp_anon=64K,2M:inherit cryptomgr.notests=1 initcall_blacklist=jent_mod_init'
+
+has_own_kernel() {
+  [[ $IMAGE_KIND == debian && $IMAGE_ARCH == amd64 ]]
+}
 
 # make_disk WORK: creates WORK/guest/disk.img and leaves its packages in PLAN. The unpacked disk stays in the cache until it is
 # configured, so an interrupted build does not start again from the beginning.
 make_disk() {
-  local work=$1 stage log
+  local work=$1 stage log loader
   stage=$(image_cache)/unpacked-$KERNEL_PACKAGE-$IMAGE_INPUTS
   if [[ -n $IMAGE_REFRESH || ! -e $stage ]]; then
     rm -rf "$(image_cache)"/unpacked-*
+    ! has_own_kernel || DISK_PACKAGES+=("${BOOT_PACKAGES[@]}")
     fetch_image_packages "${DISK_PACKAGES[@]}" "${IMAGE_PACKAGES[@]}"
     unpack_disk "$work"
     mv "$work/unpacked" "$stage"
@@ -21,28 +30,54 @@ make_disk() {
   cp --reflink=auto --sparse=always "$stage/disk.img" "$work/guest/disk.img"
   flock -u 9 # the rest takes minutes and needs no downloads, so others may build
   configure_disk "$work/guest"
+  if has_own_kernel; then
+    loader=$("$VMFT_HOME/vmft" image --loader)
+    cp "$loader"/{Image,initramfs.cpio} "$work/guest/"
+  fi
   rm -rf "$stage"
 }
 
 unpack_disk() {
-  local work=$1 log name version kernel debs=()
+  local work=$1 log name version kernel='' size=$IMAGE_SIZE start=0 debs=()
   log=$(image_cache)/unpack.log
   say "unpacking $(wc -l <"$PLAN") packages"
   mkdir "$work/unpacked"
   write_settings "$work/settings"
   add_own_files_to "$work/settings/usr/lib/vmft"
   add_follow_clock "$work/settings" "$work/tree/usr/share/vmft/follow-clock"
+  if has_own_kernel; then
+    add_boot_settings "$work/settings"
+    start=$((1 << 20)) size=$((${IMAGE_SIZE%G} * 1024 - 1))M
+  fi
   while read -r name version; do
-    if [[ $name == "$KERNEL_PACKAGE" ]]; then
+    if [[ $name == "$KERNEL_PACKAGE" ]] && ! has_own_kernel; then
       kernel=$(package_file "$name" "$version")
     else
       debs+=("$(package_file "$name" "$version")")
     fi
   done <"$PLAN"
-  PROGRESS='^Unpacking|^unpacking|^creating' run_logged "$log" \
-    fakeroot "$DEBIAN/unpack" "$IMAGE_ARCH" "$work/unpacked/disk.img" "$IMAGE_SIZE" "$work/settings" "$kernel" "${debs[@]}" ||
+  START=$start PROGRESS='^Unpacking|^unpacking|^creating' run_logged "$log" \
+    fakeroot "$DEBIAN/unpack" "$IMAGE_ARCH" "$work/unpacked/disk.img" "$size" "$work/settings" "$kernel" "${debs[@]}" ||
     fail_for_step "unpack the packages" "$log"
+  ! has_own_kernel || write_partition_table "$work/unpacked/disk.img" $((start / 512)) $((${size%M} * 2048))
   cp "$PLAN" "$work/unpacked/plan"
+}
+
+# write_partition_table DISK START SECTORS: an MBR with one active partition of Linux.
+write_partition_table() {
+  local word bytes=''
+  for word in 0x80 0x83 "$2" "$3" 0 0 0 0 0 0 0 0 0 0 0 0 0xaa55; do
+    bytes+=$(printf '\\x%02x' $((word & 255)) $((word >> 8 & 255)) $((word >> 16 & 255)) $((word >> 24)))
+  done
+  printf %b "$bytes" | dd of="$1" bs=1 seek=446 count=66 conv=notrunc status=none
+}
+
+add_boot_settings() {
+  install -D -m 755 -t "$1/usr/local/lib/vmft" "$DEBIAN/fit-machine" "$LINUX"/{network,lease}
+  install -m 644 "$DEBIAN/fit-machine.service" "$1/etc/systemd/system/"
+  ln -s ../fit-machine.service "$1/etc/systemd/system/sysinit.target.wants/"
+  mkdir -p "$1/etc/default"
+  printf 'GRUB_DEFAULT=saved\nGRUB_TIMEOUT=1\nGRUB_DISTRIBUTOR=Debian\nGRUB_CMDLINE_LINUX="%s"\n' "$GRUB_ARGUMENTS" >"$1/etc/default/grub"
 }
 
 # What an installer would ask for. The network is that of the gateway, like for all guests.
@@ -110,15 +145,16 @@ add_own_files_to() {
 }
 
 configure_disk() {
-  local guest=$1 log
+  local guest=$1 log command='chroot /data /usr/lib/vmft/configure'
+  ! has_own_kernel || command="mount /dev/vda1 /data && $command"
   log=$(image_cache)/configure.log
   say "booting the guest to configure the packages (a few minutes)"
-  PROGRESS='^[0-9]+ of ' run_logged "$log" run_in_guest "$guest" "chroot /data /usr/lib/vmft/configure" &&
+  PROGRESS='^[0-9]+ of ' run_logged "$log" run_in_guest "$guest" "$command" &&
     grep -q '^vmft: ended with 0 ' "$log" || fail_with_log 3 "cannot configure the packages" "$log" '^dpkg:|^E:|rror'
 }
 
-# run_in_guest GUEST COMMAND: the initramfs mounts the disk on /data and runs the command.
+# run_in_guest GUEST COMMAND: the initramfs mounts a disk without partitions on /data, and runs the command.
 run_in_guest() (
   run_java run --kernel "$1/Image" --initrd "$1/initramfs.cpio" --memory "$IMAGE_MEMORY" --disk "$1/disk.img,mode=rw" \
-    --append "$(kernel_arguments) vmft.run=\"$2\""
+    --append "$(linux_arguments) vmft.run=\"$2\""
 )

@@ -62,7 +62,7 @@ write_properties() {
 # Built by 'vmft image $IMAGE_KIND' from packages of Debian $LINUX_SUITE.
 kernel=Image
 initrd=initramfs.cpio
-append=$(kernel_arguments)$([[ $IMAGE_KIND != debian ]] || printf ' root=/dev/vda\ndisk=disk.img')
+append=$(kernel_arguments)$([[ $IMAGE_KIND != debian ]] || printf '\ndisk=disk.img')
 memory-mib=$IMAGE_MEMORY
 service=$IMAGE_SERVICE
 understands=$(understood)
@@ -75,16 +75,23 @@ TEXT
 understood() {
   case $IMAGE_KIND in
     loader) echo address,address6,balloon,pci ;;
-    debian) echo address,address6,balloon ;;
+    debian) echo "address,address6,balloon$(! has_own_kernel || echo ,pci)" ;;
     *) echo address,address6,balloon,volume ;;
   esac
 }
 
+kernel_arguments() {
+  if [[ $IMAGE_KIND == loader ]] || has_own_kernel; then
+    loader_arguments
+  else
+    echo "$(linux_arguments)$([[ $IMAGE_KIND != debian ]] || echo ' root=/dev/vda')"
+  fi
+}
+
 # no4lvl, nokaslr: always the same page table format and addresses. notests: cipher self-tests take half of the boot time.
 # On amd64, mitigations only cost time, a random stack offset logs a clock read for each system call, and there is no 32-bit mode.
-# Without reboot=acpi, Linux would reboot through a BIOS.
-kernel_arguments() {
-  [[ $IMAGE_KIND != loader ]] || { loader_arguments && return; }
+# reboot=acpi: releases before 1.3 cannot follow Linux on its usual way, through a BIOS.
+linux_arguments() {
   local arguments="earlycon=sbi no4lvl"
   [[ $IMAGE_ARCH != amd64 ]] || arguments="earlyprintk=ttyS0 mitigations=off randomize_kstack_offset=off ia32_emulation=false reboot=acpi"
   # Memory in pieces of 64 KiB needs fewer page faults, and fewer mappings in the host.

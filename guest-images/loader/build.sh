@@ -29,6 +29,6 @@ add_loader_files() {
 
 # The disk's kernel gets the arguments after vmft.loader. One hart and 4 GiB start sooner than a large machine.
 loader_arguments() {
-  echo "console=ttyS0 quiet loglevel=1 nokaslr nosmp mem=4G mitigations=off lsm=capability cryptomgr.notests=1" \
+  echo "console=ttyS0 quiet loglevel=1 nokaslr nr_cpus=1 mem=4G mitigations=off lsm=capability cryptomgr.notests=1" \
     "initcall_blacklist=jent_mod_init raid6_pq.skip_benchmark vmft.loader"
 }

@@ -31,7 +31,7 @@ Builds a guest from Debian's packages. Needs no root.
 
   --package NAME   Add a Debian package and its dependencies. Repeat for more packages.
   --name NAME      Name of the guest (default: debian, or linux, or linux-PACKAGE for the first package).
-  --memory MIB     Guest memory, 96 to 4096 (default: debian 512; linux 256, more for large packages).
+  --memory MIB     Guest memory, 96 to 4096, or on amd64 to 65536 (default: debian 512; linux 256, more for large packages).
   --arch ARCH      Architecture: riscv64 or amd64 (default: riscv64). The default name of an amd64 guest ends in -amd64.
   --refresh        Look for newer packages.
 
@@ -338,7 +338,8 @@ service_of_packages() {
 }
 
 check_image_options() {
-  local package known file
+  local package known file most=4096
+  [[ $IMAGE_ARCH != amd64 ]] || most=65536
   for package in "${IMAGE_PACKAGES[@]}"; do
     [[ $package =~ ^[a-z0-9][a-z0-9+.-]+$ ]] ||
       fail 2 "'$package' is not a Debian package name (lower-case letters, digits, + - .)"
@@ -347,8 +348,8 @@ check_image_options() {
     fail 2 "'$IMAGE_NAME' is not a valid guest name (lower-case letters, digits, + - . _)"
   [[ ! -e $IMAGE_FOLDER || -e $IMAGE_FOLDER/guest.properties ]] ||
     fail 2 "the name $IMAGE_NAME is taken: $IMAGE_FOLDER is not a Linux guest; choose another with --name"
-  [[ -z $IMAGE_MEMORY ]] || { [[ $IMAGE_MEMORY =~ ^[1-9][0-9]{0,4}$ ]] && ((96 <= IMAGE_MEMORY && IMAGE_MEMORY <= 4096)); } ||
-    fail 2 "--memory must be between 96 and 4096 MiB, not '$IMAGE_MEMORY'"
+  [[ -z $IMAGE_MEMORY ]] || { [[ $IMAGE_MEMORY =~ ^[1-9][0-9]{0,4}$ ]] && ((96 <= IMAGE_MEMORY && IMAGE_MEMORY <= most)); } ||
+    fail 2 "--memory must be between 96 and $most MiB, not '$IMAGE_MEMORY'"
   [[ -z $IMAGE_SIZE || $IMAGE_SIZE =~ ^[1-9][0-9]{0,2}G$ ]] || fail 2 "--size must be between 1G and 999G, not '$IMAGE_SIZE'"
   known=$(cd "$LINUX/services" && echo none *)
   [[ " $known " == *" $IMAGE_SERVICE "* && $IMAGE_SERVICE != *[[:space:]]* ]] ||

@@ -30,6 +30,8 @@ public final class CopiedPrograms {
   private static final Map<Processor, String> HEADERS =
       Map.of(Processor.RISCV64, "7f454c4602.*f300", Processor.AMD64, "7f454c4602.*3e00");
 
+  private static final String I386_HEADER = "7f454c4601.*0300";
+
   /** A mounted folder may be a database with millions of files. */
   private static final int MAX_FILES = 20_000;
 
@@ -98,6 +100,11 @@ public final class CopiedPrograms {
   /** A package may have programs for many processors, so only a command must have a known one. */
   private static Optional<String> problem(Path file, Set<Processor> runnable, boolean isCommand) {
     String start = Files.isRegularFile(file) ? startOf(file) : "";
+    if (start.matches(I386_HEADER)) {
+      return Optional.of(
+          "%s is a 32-bit program for i386, which no machine runs; get its 64-bit build"
+              .formatted(Names.printable(file.toString())));
+    }
     Optional<Processor> found = processorOf(start);
     if (found.isPresent()
         ? runnable.contains(found.get())
