@@ -29,7 +29,7 @@ why() {
     docker-registry) echo "Docker's registry: serves container images to tests" ;;
     nbdinfo) echo "libnbd tools: read and copy served disks" ;;
     nbdkit) echo "nbdkit: the disk server that tests and benchmarks compare with" ;;
-    qemu-system-*) echo "QEMU: the reference for gdb sessions" ;;
+    qemu-system-*) echo "QEMU: the reference for gdb sessions and for booting disks" ;;
     qemu-img) echo "qemu-img: reads the disk of a virtual machine" ;;
     qemu-io) echo "QEMU disk tools: exercise served disks" ;;
     fio) echo "fio: disk load with verification, and disk benchmarks" ;;

@@ -140,7 +140,7 @@ require_that_test_ran() {
 ensure_test_tools() {
   on_debian || return 0
   ensure passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter ip dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci \
-    docker-registry ssh python3 fakeroot mosquitto_sub mmdebstrap systemd-nspawn promtool
+    docker-registry ssh python3 fakeroot mosquitto_sub mmdebstrap systemd-nspawn promtool qemu-system-x86_64
 }
 
 prepare_tests() {

@@ -8,7 +8,7 @@ vpath %.S $(SHARED)
 
 .PHONY: all install
 .DELETE_ON_ERROR:
-PROGRAMS := $(BUILD)/supervisor $(BUILD)/mail $(BUILD)/lock
+PROGRAMS := $(BUILD)/supervisor $(BUILD)/mail $(BUILD)/lock $(BUILD)/no-i386
 all: $(PROGRAMS)
 
 objects = $(patsubst %,$(BUILD)/%.o,$(1))

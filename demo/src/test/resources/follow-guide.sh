@@ -32,7 +32,13 @@ at() {
 }
 
 # Programs that the hosts may lack.
-ssh() { at "$1" "cd && ${*:2}"; }
+ssh() { # a guest has a real server, and the key of tools/make-disk
+  if [[ $1 == root@* ]]; then
+    command ssh -i "$FOLDER/key" -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o ConnectionAttempts=60 -o BatchMode=yes "$@"
+  else
+    at "$1" "cd && ${*:2}"
+  fi
+}
 scp() {
   local to=${*: -1}
   cp "${@:1:$#-1}" "$FOLDER/${to%%:*}/${to#*:}"

@@ -146,6 +146,33 @@ class OperatingGuideTest {
     followOnHosts("blog.md");
   }
 
+  @Test
+  void diskOutlivesItsHostAKernelUpdateAndABlackout() throws Exception {
+    followWithDisk("lvm");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"xfs", "btrfs"})
+  @Tag("campaign")
+  void otherDisksDoSoToo(String kind) throws Exception {
+    followWithDisk(kind);
+  }
+
+  private void followWithDisk(String kind) throws Exception {
+    Path disk = Path.of("../target", kind + ".qcow2").toAbsolutePath();
+    if (Files.notExists(disk)) {
+      guide.run(List.of("../tools/make-disk", kind, disk.toString()));
+    }
+    buildImage("--loader");
+    String fetch = "    a$ ln -s '%s' my.qcow2 && cp '%1$s.key' $FOLDER/key%n".formatted(disk);
+    guide.follow(
+        List.of(
+            RESOURCES.resolve("hosts.md"),
+            Files.writeString(folder.resolve("fetch.md"), fetch),
+            Path.of("../docs/tutorials/YOUR_VM.md"),
+            RESOURCES.resolve("own-disk.md")));
+  }
+
   private void followOnHosts(String... guides) throws Exception {
     guide.follow(
         Stream.concat(Stream.of("hosts.md"), Stream.of(guides)).map(RESOURCES::resolve).toList());
