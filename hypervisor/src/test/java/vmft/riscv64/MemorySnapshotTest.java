@@ -66,6 +66,12 @@ class MemorySnapshotTest extends EveryEngineTest {
       try (MemorySnapshot snapshot = snapshot(guest)) {
         byte[] before = ram(guest);
         guest.engine.clearMemory();
+        guest.engine.memory().putLong(DMA, -1);
+        byte[] between = ram(guest);
+        try (MemorySnapshot later = snapshot(guest)) {
+          guest.engine.clearMemory();
+          assertThat(read(later)).isEqualTo(between);
+        }
         assertThat(read(snapshot)).isEqualTo(before);
       }
       assertThat(ram(guest)).containsOnly(0);

@@ -67,6 +67,12 @@ class Amd64ImagesTest {
   }
 
   @Test
+  void kernelWithXzUnpacksItself() throws Exception {
+    assertThat(unpacked(files(bzImage().putInt(PAYLOAD, 0x587a_37fd), 1)).entry())
+        .isEqualTo(ADDRESS + 0x200);
+  }
+
+  @Test
   void initrdStaysBelowTheDevices() throws Exception {
     Boot boot =
         (Boot) Amd64Images.load(files(bzImage(), 5000), new AddressRange(0, 4L << 30)).start();
@@ -80,7 +86,6 @@ class Amd64ImagesTest {
     "0x248, -1, cut off",
     "0x260, 60000000, give the machine more memory",
     "0x25c, -1, give the machine more memory",
-    "1024, 0x587a37fd, zstd or gzip",
     "1028, -1, a whole kernel"
   })
   void damagedKernelIsRefusedInOneLine(String field, String value, String message)

@@ -394,6 +394,16 @@ class Amd64EngineTest {
     assertThat(guest.memory.getLong(guest.get(Reg.RSP))).isEqualTo(Guest.OLD_CODE);
   }
 
+  @ParameterizedTest
+  @CsvSource({"83c005, -1, 12", "ffc0, 13, 7", "83c005ebfb, 13, 7"}) // add; inc; an endless loop
+  void visitTo32BitCodeHappensWholeOrNotAtAll(String code, int vector, long result) {
+    guest.write(CODE, "6a10 6800010100 48cb f4").set(Reg.RAX, 7);
+    guest.write(CODE + 0x100, code + "ea 09000100 0800"); // a far jump back
+
+    assertThat(guest.run()).isEqualTo(vector);
+    assertThat(guest.get(Reg.RAX)).isEqualTo(result);
+  }
+
   @Test
   void exceptionWithoutAHandlerEndsTheGuest() {
     guest.write(CODE, "0f0b").set(Reg.IDT_LIMIT, 0);

@@ -469,7 +469,7 @@ class LinuxImageTest {
             "mmdebstrap",
             "systemd-nspawn",
             "promtool",
-"qemu-system-x86_64",
+            "qemu-system-x86_64",
             "docker-registry",
             "ssh",
             "python3",

@@ -247,8 +247,12 @@ final class Transfers {
 
   /** A kernel that does not come back stays at its jump until the machine is reset. */
   private void visit32BitCode(int code, long target, long stack) {
-    if (!trampoline.visit(code, target, stack)) {
-      bus.enterBios();
+    try {
+      if (!trampoline.visit(code, target, stack)) {
+        bus.enterBios();
+      }
+    } catch (Fault e) {
+      segments.checkCode(code, 0); // raises #GP, as for any other code of 32 bits
     }
     operands.next = cpu.get(Reg.RIP);
   }
