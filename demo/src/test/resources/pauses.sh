@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # pauses.sh MEMORY USED: the longest waits of an ssh session to a machine from my.qcow2, whose memory has USED random bytes.
-# It runs as the client of follow-guide.sh.
+# It runs as the client of follow-guide.sh, and appends them to FOLDER/pauses.
 set -euo pipefail
 memory=$1 used=$2 guest=root@192.168.1.50
 
@@ -25,7 +25,7 @@ measure() {
   await_protected
   awk -v name="$memory, $1" -v all=$((SECONDS - start)) '
     NR > 1 && $1 - last > most { most = $1 - last } { last = $1 }
-    END { printf "%s: waited %.2f s; protected after %d s\n", name, most, all }' ~/ticks
+    END { printf "%s: waited %.2f s; protected after %d s\n", name, most, all }' ~/ticks | tee -a "$FOLDER/pauses"
 }
 
 vmft up my.qcow2 --memory "$memory" --address 192.168.1.50 --detach
@@ -37,12 +37,11 @@ measure 'takeover and new backup' kill_replica 'runs it'
 measure failover vmft failover my
 ssh $guest 'cksum /mnt/fill | cmp /run/sum' && kill -0 $!
 
-# A reset falls into the copy of the memory, and the new backup must not have to start again.
+# A reset falls into the copy of the memory.
 kill_replica 'is the backup'
-ssh $guest 'systemd-run --on-active=2 reboot --force'
+ssh $guest 'systemd-run --on-active=2 --timer-property=AccuracySec=1 reboot --force'
 await_protected
 until ssh $guest '[ ! -e /run/sum ]'; do sleep 1; done
 vmft status my
 vmft stop my --power-off
 vmft remove my --discard
-echo "$memory: done"

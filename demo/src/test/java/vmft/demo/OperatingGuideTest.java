@@ -17,6 +17,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Follows guides word for word in tools/lab. */
 @Tag("end-to-end")
 class OperatingGuideTest {
+  private static final List<Path> YOUR_VM =
+      List.of(Path.of("../docs/tutorials/YOUR_VM.md"), RESOURCES.resolve("own-disk.md"));
+
   @TempDir private Path folder;
   private GuideRun guide;
 
@@ -148,17 +151,30 @@ class OperatingGuideTest {
 
   @Test
   void diskOutlivesItsHostAKernelUpdateAndABlackout() throws Exception {
-    followWithDisk("lvm");
+    followWithDisk("lvm", YOUR_VM);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"xfs", "btrfs"})
   @Tag("campaign")
   void otherDisksDoSoToo(String kind) throws Exception {
-    followWithDisk(kind);
+    followWithDisk(kind, YOUR_VM);
   }
 
-  private void followWithDisk(String kind) throws Exception {
+  @Test
+  @Tag("campaign")
+  void largeMachineGetsABackupAndTakesOver() throws Exception {
+    String commands =
+        """
+            client$ $RESOURCES/pauses.sh 1G 750M
+            client$ $RESOURCES/pauses.sh 8G 6G
+            client$ cat $FOLDER/pauses >%s
+        """
+            .formatted(Path.of("target/pauses.txt").toAbsolutePath());
+    followWithDisk("lvm", List.of(Files.writeString(folder.resolve("large.md"), commands)));
+  }
+
+  private void followWithDisk(String kind, List<Path> guides) throws Exception {
     Path disk = Path.of("../target", kind + ".qcow2").toAbsolutePath();
     if (Files.notExists(disk)) {
       guide.run(List.of("../tools/make-disk", kind, disk.toString()));
@@ -166,11 +182,12 @@ class OperatingGuideTest {
     buildImage("--loader");
     String fetch = "    a$ ln -s '%s' my.qcow2 && cp '%1$s.key' $FOLDER/key%n".formatted(disk);
     guide.follow(
-        List.of(
-            RESOURCES.resolve("hosts.md"),
-            Files.writeString(folder.resolve("fetch.md"), fetch),
-            Path.of("../docs/tutorials/YOUR_VM.md"),
-            RESOURCES.resolve("own-disk.md")));
+        Stream.concat(
+                Stream.of(
+                    RESOURCES.resolve("hosts.md"),
+                    Files.writeString(folder.resolve("fetch.md"), fetch)),
+                guides.stream())
+            .toList());
   }
 
   private void followOnHosts(String... guides) throws Exception {
