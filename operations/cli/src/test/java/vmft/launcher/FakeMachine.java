@@ -57,6 +57,7 @@ final class FakeMachine {
           "tar",
           "wc",
           "du",
+          "dd",
           "sha256sum",
           "stat",
           "awk");

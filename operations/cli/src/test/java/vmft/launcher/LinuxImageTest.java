@@ -63,7 +63,8 @@ class LinuxImageTest {
           printf "%56s${KERNEL_MAGIC-RSC\\005}%8s" '' '' > boot/vmlinux-6.12.1-riscv64
           case $2 in *-cloud-amd64_*) printf '%514sHdrS' '' > boot/vmlinux-6.12.1-riscv64 ;; esac
           echo kernel/crypto/crc32c_generic.ko > usr/lib/modules/6.12.1-riscv64/modules.builtin
-          for module in failover net_failover virtio_mmio virtio_net virtio_blk virtio-rng virtio_balloon crc16 mbcache jbd2 ext4; do
+          for module in failover net_failover virtio_mmio virtio_net virtio_blk virtio-rng virtio_balloon crc16 mbcache jbd2 ext4 \\
+            virtio_pci xfs xor raid6_pq btrfs nls_cp437 nls_ascii fat vfat dm-mod; do
             echo $module > usr/lib/modules/6.12.1-riscv64/kernel/$module.ko.xz
           done ;;
         */e2fsprogs_*) mkdir -p usr/sbin; touch usr/sbin/{mke2fs,resize2fs,debugfs} ;;
@@ -97,7 +98,8 @@ class LinuxImageTest {
         new FakeMachine(folder)
             .copyIntoClone("guest-images/linux")
             .copyIntoClone("guest-images/debian")
-            .copyIntoClone("guest-images/runtime");
+            .copyIntoClone("guest-images/runtime")
+            .copyIntoClone("guest-images/loader");
     machine.tool("apt-get", APT).tool("dpkg-deb", DPKG_DEB).tool("cpio", CPIO).tool("make", MAKE);
     machine.tool("xz", "cat \"$2\"").tool("riscv64-unknown-elf-gcc", "");
     Files.createFile(folder.resolve("keyring"));
@@ -516,7 +518,9 @@ class LinuxImageTest {
     assertThat(result.exit()).as(result.err()).isZero();
     assertThat(properties("debian-amd64"))
         .containsEntry("disk", "disk.img")
+        .containsEntry("understands", "address,address6,balloon,pci")
         .containsEntry("kernel-version", "6.12.1-cloud-amd64");
+    assertThat(guest("debian-amd64").resolve("initramfs.cpio")).content().contains("/grub.awk");
     assertThat(machine.callsOf("fakeroot")).singleElement().asString().contains("unpack amd64 ");
   }
 
