@@ -258,6 +258,9 @@ final class Leeway {
         at += 2) {
       if (rank(machine, at).subtract(rank(real, at)).abs().compareTo(BigInteger.TWO) <= 0
           || differsByReduction(at)) {
+        if (((machine.words()[at + 1] & 0x7fff) == 0) != ((real.words()[at + 1] & 0x7fff) == 0)) {
+          accept(Reg.FSW.ordinal(), UNDERFLOW); // the least normal number lies between them
+        }
         accept(at + 1, differsByReduction(at) ? -1 : 0x7fff);
         accept(at, -1);
         accept(Reg.FSW.ordinal(), C1); // whether the result was rounded up
