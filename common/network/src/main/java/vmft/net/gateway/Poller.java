@@ -19,6 +19,9 @@ final class Poller implements AutoCloseable {
   static final int WRITABLE = 0x4;
   static final int FAILED = 0x8;
 
+  /** Urgent data or the end of the stream. A read stops short of either. */
+  static final int MARKED = 0x2 | 0x10 | 0x2000;
+
   /** Reports a socket only when its state changes. */
   static final int ON_CHANGE = 1 << 31;
 

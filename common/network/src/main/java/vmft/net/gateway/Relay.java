@@ -28,6 +28,9 @@ final class Relay {
     /** Its data waits for room in the other socket. */
     boolean blocked;
 
+    /** Whether a read that does not fill the buffer may leave something behind. */
+    boolean marked;
+
     /** Why its connection has failed, or 0. A socket reports that once, and then looks closed. */
     int errno;
 
@@ -62,7 +65,7 @@ final class Relay {
   }
 
   void start() {
-    int events = Poller.READABLE | Poller.WRITABLE | Poller.ON_CHANGE;
+    int events = Poller.READABLE | Poller.MARKED | Poller.WRITABLE | Poller.ON_CHANGE;
     one.socket.watch(events, ready -> onReady(one, other, ready));
     other.socket.watch(events, ready -> onReady(other, one, ready));
   }
@@ -71,7 +74,8 @@ final class Relay {
     if ((events & Poller.FAILED) != 0) {
       end.fail(end.socket.takeError());
     }
-    if (!end.blocked) {
+    end.marked |= (events & Poller.MARKED) != 0;
+    if (!end.blocked && events != Poller.WRITABLE) {
       copy(end, opposite);
     }
     if (opposite.blocked && (events & Poller.WRITABLE) != 0) {
@@ -115,6 +119,12 @@ final class Relay {
       } else {
         from.socket.discard(taken);
         copiedBytes += taken;
+      }
+      if (taken == available
+          && taken < MessageBuffer.DATA_BYTES
+          && !from.marked
+          && from.errno == 0) {
+        return; // whatever arrives now causes an event
       }
     }
   }
