@@ -60,6 +60,7 @@ final class Gateway implements AutoCloseable {
   private final AtomicInteger queuedBytes = new AtomicInteger();
   private final AtomicBoolean mayHaveMissedFrames = new AtomicBoolean();
   private volatile boolean reachesGuest;
+  private volatile boolean sleeps;
   private volatile List<Publication> wanted;
 
   /**
@@ -209,9 +210,14 @@ final class Gateway implements AutoCloseable {
   void offer(byte[] frame) {
     if (queuedBytes.get() < QUEUE_BYTES) {
       frames.add(frame);
-      if (queuedBytes.getAndAdd(frame.length) <= 0) {
-        poller.wakeUp();
-      }
+      queuedBytes.addAndGet(frame.length);
+    }
+  }
+
+  /** Must follow the last {@link #offer} of a batch. Thread-safe. */
+  void onOffered() {
+    if (sleeps && !frames.isEmpty()) {
+      poller.wakeUp();
     }
   }
 
@@ -237,7 +243,9 @@ final class Gateway implements AutoCloseable {
    * @throws IOException if the gateway cannot go on
    */
   void takeTurn() throws IOException {
+    sleeps = true; // before the look at the frames
     poller.poll(/* mayWait= */ frames.isEmpty());
+    sleeps = false;
     tcp.flush();
     boolean wasFound = guest.isFound();
     for (int i = 0; i < FRAMES_PER_TURN && !frames.isEmpty(); i++) {

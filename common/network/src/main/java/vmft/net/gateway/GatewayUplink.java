@@ -61,7 +61,12 @@ public final class GatewayUplink implements AutoCloseable {
     this.notes = notes;
     gateway = newGateway();
     try {
-      port = server.attach("gateway", frame -> gateway.offer(frame), () -> gateway.onTerm());
+      port =
+          server.attach(
+              "gateway",
+              frame -> gateway.offer(frame),
+              () -> gateway.onOffered(),
+              () -> gateway.onTerm());
     } catch (IOException e) {
       gateway.close();
       throw e;
@@ -70,7 +75,7 @@ public final class GatewayUplink implements AutoCloseable {
   }
 
   private Gateway newGateway() throws IOException {
-    return new Gateway(publications, site, nameServers, frame -> port.receive(frame), notes);
+    return new Gateway(publications, site, nameServers, frame -> port.receiveLater(frame), notes);
   }
 
   private void run() {
@@ -87,6 +92,7 @@ public final class GatewayUplink implements AutoCloseable {
     try (Gateway current = gateway) {
       while (closed.getCount() > 0) {
         current.takeTurn();
+        port.flush();
       }
     } catch (IOException | RuntimeException e) {
       String reason = e instanceof IOException ? e.getMessage() : e + ", which is a bug in vmft";
@@ -94,6 +100,7 @@ public final class GatewayUplink implements AutoCloseable {
       notes.accept(
           "The gateway has failed: " + reason + ". Its connections are lost; restarting it.");
     }
+    port.flush(); // the resets
   }
 
   /** Retries until a gateway runs again. False if the uplink was closed first. */

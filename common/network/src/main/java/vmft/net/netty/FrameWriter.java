@@ -2,6 +2,7 @@ package vmft.net.netty;
 
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.util.AttributeKey;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,12 +11,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import vmft.tls.Sockets;
 
 /**
- * Writes all frames of one connection to a switch, in order. Frames between two flushes share a
- * system call. If possible the caller makes it, which saves a thread wake-up. Thread-safe.
+ * Writes all frames of one connection to or from a switch, in order. Frames between two flushes
+ * share a system call. If possible the caller makes it, which saves a thread wake-up. Thread-safe.
  */
 final class FrameWriter {
   /** To wake up the connection's thread takes as long as to write so much. */
   private static final int MAX_DIRECT_BYTES = 8 << 10;
+
+  private static final AttributeKey<FrameWriter> OF_CONNECTION =
+      AttributeKey.valueOf("vmft.frames");
 
   private final Channel connection;
 
@@ -25,8 +29,14 @@ final class FrameWriter {
   /** Bytes that the connection's thread has yet to write. */
   private final AtomicInteger queuedBytes = new AtomicInteger();
 
-  FrameWriter(Channel connection) {
+  private FrameWriter(Channel connection) {
     this.connection = connection;
+  }
+
+  /** The one writer of a connection. Call it on the connection's thread. */
+  static FrameWriter of(Channel connection) {
+    connection.attr(OF_CONNECTION).setIfAbsent(new FrameWriter(connection));
+    return connection.attr(OF_CONNECTION).get();
   }
 
   /** Adds a frame, unless the queue is full. */

@@ -149,9 +149,9 @@ public final class GatewayServer implements AutoCloseable {
       } else if (!Objects.equals(entrances.get(machine), entrance)) {
         context.close(); // the replica connects again, and shows its term to the new switch
       } else if (Arrays.equals(frame, SwitchServer.PROBE) && fault().isPresent()) {
-        if (context.channel().isWritable()) {
-          context.writeAndFlush(refusal(fault().orElse("")));
-        }
+        FrameWriter writer = FrameWriter.of(context.channel());
+        writer.offer(refusal(fault().orElse("")));
+        writer.flush();
       } else if (entrance != null) {
         context.fireChannelRead(frame);
       }

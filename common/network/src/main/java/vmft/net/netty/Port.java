@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 import vmft.packet.EthernetFrame;
 import vmft.packet.MacAddress;
 
-/** One port of the switch. Only the switch's thread changes it; any thread may read the status. */
+/** One port of the switch. The switch's lock guards it; any thread may read the status. */
 final class Port {
   private static final int MAX_ADDRESSES = 16;
 
@@ -39,6 +39,9 @@ final class Port {
     /** Sends without waiting. False if the queue is full and the frame was dropped. */
     boolean send(byte[] frame);
 
+    /** The switch has no more frames for now. It does not hold its lock. */
+    default void flush() {}
+
     /** A replica has shown its term, so the machine may have missed frames. */
     default void onTerm() {}
 
@@ -46,7 +49,7 @@ final class Port {
   }
 
   /** A connection of the switch. */
-  record Connection(Channel channel) implements Cable {
+  record Connection(Channel channel, FrameWriter writer) implements Cable {
     @Override
     public boolean admits(byte[] frame) {
       return channel.isActive();
@@ -54,11 +57,12 @@ final class Port {
 
     @Override
     public boolean send(byte[] frame) {
-      if (!channel.isWritable()) {
-        return false;
-      }
-      var unused = channel.writeAndFlush(frame);
-      return true;
+      return writer.offer(frame);
+    }
+
+    @Override
+    public void flush() {
+      writer.flush();
     }
 
     @Override
@@ -126,6 +130,10 @@ final class Port {
     } else if (framesDropped++ == 0) {
       LOG.warn("{} reads too slowly; frames to it are dropped.", this);
     }
+  }
+
+  void flush() {
+    cable.flush();
   }
 
   void onTerm() {

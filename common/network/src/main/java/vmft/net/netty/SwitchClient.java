@@ -175,7 +175,7 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
 
   /** Holds the lock, so that no frame precedes the greeting and no term is missed. */
   private synchronized void greet(Channel channel) {
-    FrameWriter next = new FrameWriter(channel);
+    FrameWriter next = FrameWriter.of(channel);
     if (hello != null) {
       next.sendControl(hello);
       next.sendControl(SwitchServer.PROBE);

@@ -15,7 +15,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -33,7 +32,8 @@ import vmft.tls.TlsSettings;
  * port. A port that sends garbage is closed, and one that reads too slowly loses frames; the other
  * ports are not affected.
  *
- * <p>Public methods are thread-safe. Everything else runs on the switch's own thread.
+ * <p>Thread-safe. A frame crosses the switch on the thread that has received it, which saves a
+ * wake-up.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 public final class SwitchServer implements AutoCloseable {
@@ -114,7 +114,6 @@ public final class SwitchServer implements AutoCloseable {
     Consumer<Channel> accept =
         connection -> {
           encryption.accept(connection);
-          Sockets.limitQueue(connection, QUEUE_BYTES);
           connection.pipeline().addLast(Sockets.fewerFlushes(), frameCodec(), handlers.get());
         };
     return Sockets.bind(Sockets.server(thread, newcomers, accept), address);
@@ -158,18 +157,20 @@ public final class SwitchServer implements AutoCloseable {
    * Attaches a network interface of this process, such as TAP.
    *
    * @param remote names the interface in messages
-   * @param transmit sends a frame out by the interface; called on the switch's thread
+   * @param transmit sends a frame out by the interface; called with the switch's lock, so it must
+   *     not block
    * @throws IOException if all ports are in use
    */
   public LocalPort attach(String remote, Consumer<byte[]> transmit) throws IOException {
-    return attach(remote, transmit, () -> {});
+    return attach(remote, transmit, () -> {}, () -> {});
   }
 
   /**
-   * @param onTerm called on the switch's thread when a replica shows its term, so that the machine
-   *     may have missed frames
+   * @param flush called without the lock when no more frames follow for now
+   * @param onTerm called with the lock when a replica shows its term, so that the machine may have
+   *     missed frames
    */
-  public LocalPort attach(String remote, Consumer<byte[]> transmit, Runnable onTerm)
+  public LocalPort attach(String remote, Consumer<byte[]> transmit, Runnable flush, Runnable onTerm)
       throws IOException {
     Port.Cable cable =
         new Port.Cable() {
@@ -180,14 +181,16 @@ public final class SwitchServer implements AutoCloseable {
           }
 
           @Override
+          public void flush() {
+            flush.run();
+          }
+
+          @Override
           public void onTerm() {
             onTerm.run();
           }
         };
-    return thread
-        .submit(() -> open(remote, cable))
-        .awaitUninterruptibly()
-        .getNow()
+    return open(remote, cable)
         .map(LocalPort::new)
         .orElseThrow(() -> new IOException("all " + MAX_PORTS + " ports of the switch are in use"));
   }
@@ -208,7 +211,7 @@ public final class SwitchServer implements AutoCloseable {
       if (listener != null) {
         listener.close().awaitUninterruptibly();
       }
-      thread.submit(() -> List.copyOf(ports.values()).forEach(Port::close)).awaitUninterruptibly();
+      thread.submit(() -> ports.values().forEach(this::close)).awaitUninterruptibly();
       if (listener != null) {
         Sockets.stop(thread);
       }
@@ -216,7 +219,7 @@ public final class SwitchServer implements AutoCloseable {
   }
 
   /** Empty if all ports are in use. */
-  private Optional<Port> open(String remote, Port.Cable cable) {
+  private synchronized Optional<Port> open(String remote, Port.Cable cable) {
     if (ports.size() == MAX_PORTS) {
       return Optional.empty();
     }
@@ -244,7 +247,10 @@ public final class SwitchServer implements AutoCloseable {
   }
 
   /** Handles a frame from an attached host. Probes and terms are for the switch itself. */
-  void receive(Port from, byte[] frame) {
+  private synchronized void receive(Port from, byte[] frame) {
+    if (!ports.containsKey(from.number())) {
+      return;
+    }
     long nowMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     if (from.isSilent()) {
       from.startCapture(capture(from.number()));
@@ -261,6 +267,10 @@ public final class SwitchServer implements AutoCloseable {
         ports.get(number).deliver(frame);
       }
     }
+  }
+
+  private void flush() {
+    ports.values().forEach(Port::flush);
   }
 
   private void receiveTerm(Port from, byte[] frame, long nowMillis) {
@@ -292,49 +302,53 @@ public final class SwitchServer implements AutoCloseable {
   }
 
   private void deliverIfOpen(List<byte[]> frames, Port to) {
-    if (ports.containsKey(to.number())) {
-      frames.forEach(to::deliver);
+    synchronized (this) {
+      if (ports.containsKey(to.number())) {
+        frames.forEach(to::deliver);
+      }
     }
+    to.flush();
   }
 
-  void close(Port port) {
-    core.detach(port.number());
-    ports.remove(port.number());
-    port.close();
+  private synchronized void close(Port port) {
+    if (ports.remove(port.number()) != null) {
+      core.detach(port.number());
+      port.close();
+    }
   }
 
   /** A port for a network interface of this process. Thread-safe. */
   public final class LocalPort implements AutoCloseable {
-    /** A port's queue holds about as many full frames. */
-    private static final int MAX_QUEUED_FRAMES = 4096;
-
     private final Port port;
-    private final AtomicInteger queuedFrames = new AtomicInteger();
 
     private LocalPort(Port port) {
       this.port = port;
     }
 
-    /** Passes a frame from the interface to the switch, or drops it if the switch is busy. */
+    /** Passes a frame from the interface to the switch. */
     public void receive(byte[] frame) {
-      if (EthernetFrame.isFrame(frame) && queuedFrames.get() < MAX_QUEUED_FRAMES) {
-        queuedFrames.incrementAndGet();
-        thread.execute(
-            () -> {
-              queuedFrames.decrementAndGet();
-              if (ports.containsKey(port.number())) {
-                SwitchServer.this.receive(port, frame);
-              }
-            });
+      receiveLater(frame);
+      flush();
+    }
+
+    /** The same, but the frame may wait for {@link #flush}, to share a system call. */
+    public void receiveLater(byte[] frame) {
+      if (EthernetFrame.isFrame(frame)) {
+        SwitchServer.this.receive(port, frame);
       }
     }
 
-    /** Frees the port. Never call it on the switch's thread. */
+    public void flush() {
+      for (Port other : ports.values()) {
+        if (other != port) {
+          other.flush();
+        }
+      }
+    }
+
     @Override
     public void close() {
-      if (!thread.isShuttingDown()) {
-        thread.submit(() -> SwitchServer.this.close(port)).awaitUninterruptibly();
-      }
+      SwitchServer.this.close(port);
     }
   }
 
@@ -357,7 +371,7 @@ public final class SwitchServer implements AutoCloseable {
       Channel channel = context.channel();
       newcomers.admit(channel);
       String remote = Sockets.format((InetSocketAddress) channel.remoteAddress());
-      port = open(remote, new Port.Connection(channel)).orElse(null);
+      port = open(remote, new Port.Connection(channel, FrameWriter.of(channel))).orElse(null);
       if (port == null) {
         refuse(context, "all " + MAX_PORTS + " ports are in use");
       }
@@ -378,6 +392,11 @@ public final class SwitchServer implements AutoCloseable {
       if (port != null) {
         receive(port, frame);
       }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+      flush();
     }
 
     @Override
