@@ -37,6 +37,11 @@ public interface CpuEngine<S extends CpuState> extends AutoCloseable {
   /** Instructions retired. During a {@link Bus} call, those before the accessing instruction. */
   long count();
 
+  /** How often generated code has needed Java so far; 0 if the engine does not count that. */
+  default long returnsToJava() {
+    return 0;
+  }
+
   // Running and stopping
 
   /**

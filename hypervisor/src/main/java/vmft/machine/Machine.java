@@ -212,6 +212,11 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   }
 
   @Override
+  public long returnsToJava() {
+    return engine.returnsToJava();
+  }
+
+  @Override
   public StopReason run(long limit) {
     Invariants.check(!poweredOff, "machine: expected to be on when it is run, found powered off");
     if (waiting()) {

@@ -40,6 +40,11 @@ public interface ReplayableMachine {
   /** Instructions retired since power-on. */
   long count();
 
+  /** See {@link vmft.engine.CpuEngine#returnsToJava}. */
+  default long returnsToJava() {
+    return 0;
+  }
+
   /**
    * Runs to the first possible stop at {@code limit} or later, or for another reason. When this
    * returns, devices have done their work and outputs are ready.

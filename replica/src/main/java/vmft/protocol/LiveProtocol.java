@@ -633,6 +633,10 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     return log.sentBytes();
   }
 
+  public long sentBatches() {
+    return log.sentBatches();
+  }
+
   /** Packed bytes of log entries that the backup has not acknowledged. */
   public long unacknowledgedBytes() {
     return Math.max(

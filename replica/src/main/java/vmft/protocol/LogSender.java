@@ -10,6 +10,7 @@ import vmft.log.LogPosition;
 final class LogSender {
   private final LiveProtocol live;
   private long sentBytes;
+  private long sentBatches;
 
   LogSender(LiveProtocol live) {
     this.live = live;
@@ -29,6 +30,7 @@ final class LogSender {
     if (all || backup.flushDue(now, count, running)) {
       Batch batch = backup.takeBatch(now, count, released, endOfOtherThan(backup));
       sentBytes += batch.entries().length;
+      sentBatches++;
       live.act(new Action.Send(backup.id(), batch));
     }
   }
@@ -52,6 +54,10 @@ final class LogSender {
         : Optional.of(
             "the backup acknowledged %s entries of %s sent"
                 .formatted(ack.receivedEnd(), backup.sentEnd()));
+  }
+
+  long sentBatches() {
+    return sentBatches;
   }
 
   long sentBytes() {

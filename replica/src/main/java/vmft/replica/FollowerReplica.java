@@ -483,6 +483,7 @@ public final class FollowerReplica extends Replica {
         new ReplicaStatus.Log(
             log.receivedEnd().value(), protocol.receivedLogBytes(), digestsCompared),
         new ReplicaStatus.Pending(protocol.heldOutputs(), 0, machine.diskRequests().size()),
+        ReplicaStatus.Work.NONE,
         identity() == null ? null : identity().machine().name(),
         identity() == null ? 0 : identity().term().number(),
         false,

@@ -641,6 +641,7 @@ public final class LiveReplica extends Replica {
         new ReplicaStatus.Log(protocol.logEnd().value(), protocol.sentLogBytes(), 0),
         new ReplicaStatus.Pending(
             protocol.heldOutputs(), protocol.unacknowledgedBytes(), machine.diskRequests().size()),
+        new ReplicaStatus.Work(protocol.sentBatches(), machine.returnsToJava()),
         identity == null ? null : identity.machine().name(),
         identity == null ? 0 : identity.term().number(),
         protocol.protectionOff(),

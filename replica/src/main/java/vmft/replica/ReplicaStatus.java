@@ -31,6 +31,7 @@ public record ReplicaStatus(
     @JsonUnwrapped Pace pace,
     @JsonUnwrapped Log log,
     @JsonUnwrapped Pending pending,
+    @JsonUnwrapped Work work,
     String machine,
     @JsonProperty("generation") long term,
     boolean protectionOff,
@@ -79,6 +80,16 @@ public record ReplicaStatus(
    * @param diskRequests outstanding requests to the remote disk
    */
   public record Pending(int heldOutputs, long unacknowledgedBytes, int diskRequests) {}
+
+  /**
+   * What costs the thread of a live replica time; 0 on a backup, and in releases before 1.3.
+   *
+   * @param batches of the log that it has sent
+   * @param returnsToJava see {@link vmft.engine.CpuEngine#returnsToJava}
+   */
+  public record Work(long batches, long returnsToJava) {
+    public static final Work NONE = new Work(0, 0);
+  }
 
   /** How much the log has grown since then. A replica counts anew when it takes over. */
   public long logBytesSince(ReplicaStatus earlier) {

@@ -88,7 +88,11 @@ public final class Proc {
 
   /** The number in the line "NAME: NUMBER" of such a file, or 0. */
   public static long number(long pid, String file, String name) {
-    Matcher line = Pattern.compile("(?m)^" + name + ":\\s+(\\d+)").matcher(read(pid, file));
+    return number(folder(pid).resolve(file), name);
+  }
+
+  static long number(Path file, String name) {
+    Matcher line = Pattern.compile("(?m)^" + name + ":\\s+(\\d+)").matcher(read(file));
     return line.find() ? Long.parseLong(line.group(1)) : 0;
   }
 }

@@ -43,12 +43,15 @@ record ServiceBenchmark(
   private static final String CPU = ", CPU";
   private static final String PRIMARY = ", primary";
   private static final String PRIMARY_HOST = ", primary's host";
+  private static final String WAY = ", CPU beside the guest";
+  private static final String PASST = "native behind passt";
   private static final String LOG = ", log";
   private static final String IDLE_LOG = ", idle log";
 
   /** Clients have ended at each reading, so they do not count. */
-  private static final Meter ALL_PROCESSES =
-      new Meter(CPU, "us", () -> cpuMicros(ProcessHandle.current().descendants().toList()));
+  private static final Meter ALL_PROCESSES = new Meter(CPU, "us", () -> cpuMicros(servers()));
+
+  private static final Meter WAKE_UPS = new Meter(", wake-ups", "", () -> Job.wakeUps(servers()));
 
   /**
    * A total that grows with each request.
@@ -84,11 +87,15 @@ record ServiceBenchmark(
     if (Lab.isPresent()) {
       machines.addAll(lineup.forEachArchitecture(AT_ADDRESS));
     }
+    if (Lab.isPresent() && service == Service.NGINX && !only.contains(ONLY_ADDRESS)) {
+      machines.add(PASST); // on loopback, it would only splice sockets
+    }
     lineup.takeTurns(machines, this::run);
     for (Load load : service.loads()) {
       Sheet sheet = sheet(load);
       lineup.addNotes(sheet, packages);
       sheet.note("CPU is the time per request of all processes but the client");
+      sheet.note("the lines after it divide that time among the threads, by their jobs");
       sheet.note("primary is the CPU time of the thread that runs the primary's guest");
       sheet.note("primary's host is the CPU time of all processes there");
       sheet.note("log is per request; idle log is that of the server before its first request");
@@ -102,7 +109,7 @@ record ServiceBenchmark(
     machines.stream()
         .filter(it -> sheet.has(it + PRIMARY))
         .forEach(it -> sheet.addRatio(it + PRIMARY, Lineup.NATIVE + CPU));
-    for (String suffix : List.of("", CPU, PRIMARY, PRIMARY_HOST, LOG, IDLE_LOG)) {
+    for (String suffix : List.of("", CPU, WAY, PRIMARY, PRIMARY_HOST, LOG, IDLE_LOG)) {
       Lineup.ratiosAmong(machines).forEach(it -> sheet.addRatio(it, suffix));
     }
     sheet.addRatio(new Ratio(AT_ADDRESS, Lineup.OTHER_PROTECTED), CPU);
@@ -124,10 +131,14 @@ record ServiceBenchmark(
     }
     try (Session server = new Session(contender, command(contender, port))) {
       int warmUp = contender.endsWith(Lineup.VMFT) ? 20 : 2;
-      ServiceClient client =
-          new ServiceClient(service, packagesOf(contender), server, "127.0.0.1", port);
+      String host = contender.equals(PASST) ? Lab.ADDRESS_OF_A : "127.0.0.1";
+      ServiceClient client = new ServiceClient(service, packagesOf(contender), server, host, port);
       client.prepare();
-      applyLoads(client, warmUp, 3, List.of(ALL_PROCESSES));
+      applyLoads(
+          client,
+          warmUp,
+          3,
+          contender.endsWith(Lineup.VMFT) ? metersOfThreads() : List.of(ALL_PROCESSES, WAKE_UPS));
     }
   }
 
@@ -137,6 +148,13 @@ record ServiceBenchmark(
       return Programs.concat(
           List.of("env", "VMFT_VOLUME=" + data),
           packagesOf(contender).command(service.script("", "serve", port)));
+    }
+    if (contender.equals(PASST)) {
+      String passt =
+          "pasta -fq4 --runas 0 --netns-only --config-net -i eth0 -a 10.0.2.15 -g 10.0.2.2 -t %d -- env SERVER=0.0.0.0";
+      return Programs.concat(
+          Programs.concat(Lab.on("a"), passt.formatted(port).split(" ")),
+          command(Lineup.NATIVE, port));
     }
     Path image = data.resolve("volume.img");
     DurableFile.resize(image, 1L << 30);
@@ -199,11 +217,29 @@ record ServiceBenchmark(
             .flatMap(process -> GuestThread.find(process.pid(), "primary").stream())
             .findFirst()
             .orElseThrow(() -> new ClusterException(host.name() + " has no thread of a primary"));
-    return List.of(
-        ALL_PROCESSES,
-        new Meter(PRIMARY, "us", () -> primary.cpuNanos() / 1e3),
-        new Meter(PRIMARY_HOST, "us", () -> cpuMicros(host.tree())),
-        log);
+    List<Meter> all = metersOfThreads();
+    all.add(new Meter(PRIMARY, "us", () -> primary.cpuNanos() / 1e3));
+    all.add(new Meter(PRIMARY_HOST, "us", () -> cpuMicros(host.tree())));
+    all.add(log);
+    all.add(new Meter(", batches", "", () -> (double) hosts.holder(MACHINE).work().batches()));
+    all.add(
+        new Meter(
+            ", returns to Java", "", () -> (double) hosts.holder(MACHINE).work().returnsToJava()));
+    return all;
+  }
+
+  private static List<Meter> metersOfThreads() {
+    List<Meter> all = new ArrayList<>(List.of(ALL_PROCESSES));
+    all.add(new Meter(WAY, "us", () -> cpuMicros(servers()) - Job.GUEST.cpuMicros(servers())));
+    for (Job job : Job.values()) {
+      all.add(new Meter(", " + job.label, "us", () -> job.cpuMicros(servers())));
+    }
+    all.add(WAKE_UPS);
+    return all;
+  }
+
+  private static List<ProcessHandle> servers() {
+    return ProcessHandle.current().descendants().toList();
   }
 
   private double growthPerSecond(Meter meter) throws IOException, InterruptedException {
@@ -230,7 +266,12 @@ record ServiceBenchmark(
         Result result = apply(client, load, seconds, rate, meters);
         sheet(load).add(contender, "1/s", result.rate);
         result.costs.forEach(
-            (meter, cost) -> sheet(load).add(contender + meter.suffix, meter.unit, cost));
+            (meter, cost) -> {
+              if (cost > 0) { // else it lacks such threads, or does not count that
+                sheet(load).add(contender + meter.suffix, meter.unit, cost);
+              }
+            });
+        countSystemCalls(client, load, result.rate);
       } catch (ClusterException e) {
         if (!Lineup.isQemu(contender)) { // its failure must not cost the other figures
           throw e;
@@ -239,6 +280,19 @@ record ServiceBenchmark(
             .note(
                 load.name() + " has no figure for " + contender + ", where its client has failed");
       }
+    }
+  }
+
+  private void countSystemCalls(ServiceClient client, Load load, double expectedRate)
+      throws IOException, InterruptedException {
+    try (SystemCalls calls = SystemCalls.start(servers()).orElse(null)) {
+      if (calls == null) {
+        sheet(load).note("to count system calls, install linux-perf and run this as root");
+        return;
+      }
+      long requests = (long) Math.ceil(2 * expectedRate);
+      double made = service.requestsMade(client.apply(load, 2, requests), 2, requests);
+      sheet(load).add(client.server().name() + ", system calls", "", calls.total() / made);
     }
   }
 

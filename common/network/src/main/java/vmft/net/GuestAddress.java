@@ -1,6 +1,7 @@
 package vmft.net;
 
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -35,10 +36,20 @@ public final class GuestAddress {
 
   private static final int MAX_NAME_SERVERS = 3;
 
+  /** The sender of this class's own ARP requests. The answers stay out of the network. */
+  private static final MacAddress ASKER = MacAddress.parse("52:55:0a:00:02:04");
+
+  private static final Duration QUESTION_INTERVAL = Duration.ofSeconds(10);
+  private static final int MAX_UNANSWERED = 6;
+
   private final Dhcp.Lease lease;
 
-  /** Takes frames for the machine; null if a gateway answers its requests. */
+  /** Takes frames for the machine. */
   private final Consumer<byte[]> guest;
+
+  private long askedNanos;
+  private int unanswered;
+  private volatile boolean hasAnswered;
 
   private volatile boolean hasIt;
 
@@ -50,8 +61,8 @@ public final class GuestAddress {
     this.guest = guest;
   }
 
-  public static GuestAddress behindGateways() {
-    return new GuestAddress(Dhcp.Lease.OF_GATEWAY, null);
+  public static GuestAddress behindGateways(Consumer<byte[]> guest) {
+    return new GuestAddress(Dhcp.Lease.OF_GATEWAY, guest);
   }
 
   /**
@@ -86,7 +97,7 @@ public final class GuestAddress {
   }
 
   /**
-   * Sees a frame of the guest. Returns whether it was a DHCP request, which must not reach the
+   * Sees a frame of the guest. Returns whether it was for this class, and so must not reach the
    * network.
    */
   public boolean takes(byte[] frame) {
@@ -96,14 +107,19 @@ public final class GuestAddress {
       EthernetFrame.parse(frame)
           .flatMap(it -> ArpPacket.parse(it.payload()))
           .ifPresent(it -> see(it.sender()));
+      if (EthernetFrame.destinationOf(frame).equals(ASKER)) {
+        hasAnswered = true;
+        return true;
+      }
     } else if (type == EthernetFrame.IPV4 && !hasIt) {
       hasIt = bytes.getInt(SOURCE) == lease.guest().bits();
     }
     boolean asks =
         type == EthernetFrame.IPV4
             && frame[PROTOCOL] == Ipv4Packet.UDP
-            && bytes.getChar(DESTINATION_PORT) == Dhcp.SERVER_PORT;
-    if (asks && guest != null) {
+            && bytes.getChar(DESTINATION_PORT) == Dhcp.SERVER_PORT
+            && !lease.equals(Dhcp.Lease.OF_GATEWAY);
+    if (asks) {
       MacAddress asker = EthernetFrame.sourceOf(frame);
       EthernetFrame.parse(frame)
           .flatMap(it -> Ipv4Packet.parse(it.payload()))
@@ -111,7 +127,7 @@ public final class GuestAddress {
           .flatMap(it -> Dhcp.answer(it.payload(), lease))
           .ifPresent(it -> guest.accept(it.toFrame(GatewayPort.MAC, asker).encode()));
     }
-    return asks && guest != null;
+    return asks;
   }
 
   private void see(Ipv4Address sender) {
@@ -122,13 +138,34 @@ public final class GuestAddress {
     }
   }
 
-  /** One line if the guest has shown only other addresses to this replica. */
-  public Optional<String> warning() {
-    return Optional.ofNullable(other)
-        .filter(it -> !hasIt)
-        .map(
-            it ->
-                "the guest has the address %s, but clients reach it only at %s; let it use DHCP, or boot it with --address %1$s"
-                    .formatted(it, lease.guest()));
+  /**
+   * One line if the guest has shown only other addresses, or ignores the questions for its own,
+   * which these calls ask. Call it every few seconds.
+   *
+   * @param isLive whether frames reach the guest through this replica
+   */
+  public synchronized Optional<String> warning(boolean isLive, long nowNanos) {
+    if (hasAnswered || !isLive) {
+      hasAnswered = false;
+      unanswered = 0;
+    }
+    if (isLive && (askedNanos == 0 || nowNanos - askedNanos >= QUESTION_INTERVAL.toNanos())) {
+      askedNanos = nowNanos;
+      unanswered++;
+      guest.accept(
+          ArpPacket.request(ASKER, Ipv4Address.ANY, lease.guest())
+              .toFrame(MacAddress.BROADCAST)
+              .encode());
+    }
+    if (other != null && !hasIt) {
+      return Optional.of(
+          "the guest has the address %s, but clients reach it only at %s; let it use DHCP, or boot it with --address %1$s"
+              .formatted(other, lease.guest()));
+    }
+    return unanswered <= MAX_UNANSWERED
+        ? Optional.empty()
+        : Optional.of(
+            "the guest has not answered at %s for a minute; see its logs. If it has booted, let it use DHCP or that address"
+                .formatted(lease.guest()));
   }
 }

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import vmft.net.address.Lan;
 import vmft.packet.ArpPacket;
+import vmft.packet.EthernetFrame;
 import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
 import vmft.packet.UdpDatagram;
@@ -41,19 +43,38 @@ class GuestAddressTest {
         .asString()
         .startsWith("525400abcdef")
         .contains("c0a80132", "0104fffffc00", "0304c0a80101", "060409090909");
-    assertThat(GuestAddress.behindGateways().takes(DISCOVER)).as("a gateway answers").isFalse();
+    assertThat(GuestAddress.behindGateways(answers::add).takes(DISCOVER))
+        .as("a gateway answers")
+        .isFalse();
   }
 
   @Test
   void otherAddressIsAWarningUntilTheGuestHasTheRightOne() {
     assertThat(address.takes(announcement("0.0.0.0"))).isFalse();
-    assertThat(address.warning()).isEmpty();
+    assertThat(address.warning(true, 1)).isEmpty();
 
     assertThat(address.takes(announcement("10.1.1.7"))).isFalse();
-    assertThat(address.warning().orElseThrow()).contains("10.1.1.7", "192.168.1.50");
+    assertThat(address.warning(true, 1).orElseThrow()).contains("10.1.1.7", "192.168.1.50");
 
     assertThat(address.takes(announcement("192.168.1.50"))).isFalse();
-    assertThat(address.warning()).isEmpty();
+    assertThat(address.warning(true, 1)).isEmpty();
+  }
+
+  @Test
+  void silentGuestIsAWarningAfterAMinuteAsTheLiveReplica() {
+    List<Boolean> warns = new ArrayList<>();
+    for (int second = 1; second <= 200; second++) {
+      assertThat(address.takes(announcement("192.168.1.50"))).as("its replica's").isFalse();
+      warns.add(address.warning(second > 100, TimeUnit.SECONDS.toNanos(second)).isPresent());
+    }
+    assertThat(warns.indexOf(true)).isEqualTo(160);
+
+    ArpPacket question =
+        ArpPacket.parse(EthernetFrame.parse(answers.get(0)).orElseThrow().payload()).orElseThrow();
+    assertThat(
+            address.takes(ArpPacket.replyTo(question, CARD).toFrame(question.senderMac()).encode()))
+        .isTrue();
+    assertThat(address.warning(true, TimeUnit.SECONDS.toNanos(201))).isEmpty();
   }
 
   @Test

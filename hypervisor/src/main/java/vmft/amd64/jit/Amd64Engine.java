@@ -212,8 +212,8 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
     return executor.count;
   }
 
-  /** See {@link SlowPaths#steps}. */
-  long steps() {
+  @Override
+  public long returnsToJava() {
     return executor.slowPaths.steps();
   }
 

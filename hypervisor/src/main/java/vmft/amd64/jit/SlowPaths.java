@@ -23,7 +23,10 @@ public final class SlowPaths {
   /** With this property, the engine prints the causes several times a second. */
   private static final boolean PRINTS = System.getProperty("vmft.slowPaths") != null;
 
-  /** The time that one measurement covers. A boot, which is slow, ends before the first one. */
+  /**
+   * The time that one measurement covers. Only the second slow one in a row warns, because a boot
+   * is slow.
+   */
   private static final long PERIOD_NANOS = Duration.ofMillis(PRINTS ? 200 : 30_000).toNanos();
 
   // What an exit has cost before Java sees it: for the way out and back in, or for a signal
@@ -56,6 +59,7 @@ public final class SlowPaths {
 
   private final Map<Cause, Long> nanosByCause = new HashMap<>();
   private Optional<String> ownWarning = Optional.empty();
+  private boolean wasSlow;
   private long busyNanos;
   private long periodStart;
   private long steps;
@@ -142,11 +146,12 @@ public final class SlowPaths {
     long slowNanos = causes.stream().mapToLong(Map.Entry::getValue).sum();
     boolean isSlow = 2 * slowNanos > busyNanos && 4 * busyNanos > now - periodStart;
     ownWarning =
-        isSlow
+        isSlow && wasSlow
             ? Optional.of(
                 "the guest spends %d %% of its time in slow paths, most of all on %s; see docs/internals/ENGINE.md#slow-paths"
                     .formatted(100 * slowNanos / busyNanos, causes.get(0).getKey()))
             : Optional.empty();
+    wasSlow = isSlow;
     latest = new Warning(ownWarning, now);
     if (PRINTS) {
       System.err.println(

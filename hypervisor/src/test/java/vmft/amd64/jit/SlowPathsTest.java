@@ -43,7 +43,7 @@ class SlowPathsTest {
         guest.set(Reg.RDI, DATA).set(Reg.RCX, ROUNDS).set(Reg.MXCSR, Long.parseLong(mxcsr, 16));
         guest.set(Reg.DR0, DATA + PAGE).set(Reg.DR7, 0x3_0001);
         assertThat(guest.run()).as(what).isEqualTo(NO_EXCEPTION);
-        assertThat(guest.engine.steps()).as(what).isLessThan(ROUNDS / 100);
+        assertThat(guest.engine.returnsToJava()).as(what).isLessThan(ROUNDS / 100);
       }
     }
   }
@@ -71,10 +71,10 @@ class SlowPathsTest {
       guest.set(Reg.LSTAR, CODE).set(Reg.RCX, CODE + PAGE).set(Reg.R11, Bits.ALWAYS_SET);
       guest.set(Reg.RBX, ROOTS).set(Reg.RDX, ROOTS).set(Reg.RBP, ROOTS + (long) processes * PAGE);
       guest.engine.run(100_000);
-      long steps = guest.engine.steps();
+      long steps = guest.engine.returnsToJava();
       long turns = guest.get(Reg.R8);
       guest.engine.run(200_000);
-      return (double) (guest.engine.steps() - steps) / (guest.get(Reg.R8) - turns);
+      return (double) (guest.engine.returnsToJava() - steps) / (guest.get(Reg.R8) - turns);
     }
   }
 
@@ -85,11 +85,14 @@ class SlowPathsTest {
     assertThat(warningAfter(Exit.CLOCK, 4)).isEmpty();
   }
 
-  /** Ends a period with one timed step, of which Java has taken three quarters. */
+  /** Ends two periods with one timed step each, of which Java has taken three quarters. */
   private static String warningAfter(Exit exit, long millis) {
     long end = System.nanoTime();
     long nanos = Duration.ofMillis(millis).toNanos();
-    SlowPaths paths = new SlowPaths(end - Duration.ofSeconds(30).toNanos());
+    long middle = end - Duration.ofSeconds(30).toNanos();
+    SlowPaths paths = new SlowPaths(end - Duration.ofSeconds(60).toNanos());
+    paths.add(exit, null, middle - nanos, middle - nanos * 3 / 4, middle);
+    assertThat(paths.ownWarning()).as("during a boot").isEmpty();
     paths.add(exit, null, end - nanos, end - nanos * 3 / 4, end);
     return paths.ownWarning().orElse("");
   }

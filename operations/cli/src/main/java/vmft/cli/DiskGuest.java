@@ -9,9 +9,11 @@ import vmft.cli.disk.LoaderReport;
 import vmft.cli.disk.QemuImg;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
+import vmft.core.Program;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.machine.CardName;
+import vmft.net.GatewayPort;
 import vmft.service.guest.DebianParts;
 import vmft.setup.GuestFolder;
 import vmft.trace.TraceException;
@@ -95,6 +97,22 @@ record DiskGuest(Path image, Path loader, LoaderReport found) {
                     .map(it -> ", and its settings have the address " + it)
                     .orElse("")));
     found.all("warning").forEach(it -> command.note("WARNING: %s: %s".formatted(file, it)));
+    List<String> reachable =
+        command.isGiven("--address")
+            ? command.spec.findOption("--address").originalStringValues()
+            : command.isGiven("--publish") ? List.of(GatewayPort.GUEST.toString()) : List.of();
+    found
+        .first("address")
+        .filter(
+            own ->
+                !reachable.isEmpty()
+                    && reachable.stream().noneMatch(it -> (it + "/").startsWith(own + "/")))
+        .ifPresent(
+            own ->
+                command.note(
+                    Program.named(
+                            "WARNING: clients cannot reach %s. Use --address %1$s on a list of hosts, or let the system use DHCP; ./vmft console gives a login")
+                        .formatted(own)));
     if (found.card().isEmpty()) {
       found
           .first("card")

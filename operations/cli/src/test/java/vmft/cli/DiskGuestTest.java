@@ -48,6 +48,7 @@ class DiskGuestTest {
       textBlock =
           """
           saved.qcow2                      | vmlinuz-5.9. Its network card is ens18, and its settings have the address 10.1.1.7
+          saved.qcow2 --publish 39217:22   | WARNING: clients cannot reach 10.1.1.7
           once.vmdk                        | vmlinuz-6.10. Its network card is ens3
           red-hat.vhdx                     | vmlinuz-6.10. Its network card is enp1s0
           extlinux.raw --card-name eth0    | vmlinuz-5.9. Its network card is eth0
@@ -56,7 +57,7 @@ class DiskGuestTest {
   void findsKernelAndCard(String arguments, String found) throws Exception {
     make(arguments.split(" ", -1)[0]);
 
-    computer.start("run " + arguments).awaitMessage("It starts " + found);
+    computer.start("run " + arguments).awaitMessage(found);
   }
 
   @ParameterizedTest

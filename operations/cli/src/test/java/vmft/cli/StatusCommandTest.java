@@ -276,6 +276,7 @@ class StatusCommandTest {
             new ReplicaStatus.Pace(2, 3, cpuShare, 0),
             new ReplicaStatus.Log(4, logBytes, 8),
             new ReplicaStatus.Pending(6, 7, 9),
+            ReplicaStatus.Work.NONE,
             machine,
             1,
             false,

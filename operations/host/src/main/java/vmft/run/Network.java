@@ -20,6 +20,7 @@ import vmft.net.tap.HostPort;
 import vmft.packet.FilteredSink;
 import vmft.packet.FrameSink;
 import vmft.packet.MacAddress;
+import vmft.protocol.ReplicaState;
 import vmft.replica.runtime.NetworkInput;
 import vmft.replica.runtime.World;
 import vmft.run.MachineOffer.Services;
@@ -50,7 +51,7 @@ public record Network(
     this(cable, unplug, List::of);
   }
 
-  Reach reach(DiskAttachment disk) {
+  Reach reach(DiskAttachment disk, ReplicaState state) {
     Optional<HostPort> port = cable instanceof HostPort it ? Optional.of(it) : Optional.empty();
     return new Reach(
         cable != null && cable.isConnected(),
@@ -58,7 +59,7 @@ public record Network(
         disk.fault().orElse(null),
         null,
         address
-            .flatMap(GuestAddress::warning)
+            .flatMap(it -> it.warning(state.isLive(), System.nanoTime()))
             .or(() -> port.flatMap(HostPort::warning))
             .orElse(null),
         disk.report().orElse(null),

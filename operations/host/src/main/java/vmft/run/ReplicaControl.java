@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import vmft.amd64.jit.SlowPaths;
 import vmft.channel.HostAndPort;
@@ -44,6 +44,7 @@ import vmft.log.MachineIdentity;
 import vmft.machine.MachineConfig;
 import vmft.mail.Mailbox;
 import vmft.protocol.Objection;
+import vmft.protocol.ReplicaState;
 import vmft.replay.MachineSnapshot;
 import vmft.replica.Input;
 import vmft.replica.LiveReplica;
@@ -84,7 +85,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
 
   private volatile Runnable look = () -> {};
   private volatile Responder stock = Responder.NONE;
-  private volatile Supplier<Reach> reach = () -> new Reach(false, List.of(), null);
+  private volatile Function<ReplicaState, Reach> reach = state -> new Reach(false, List.of(), null);
   private volatile String console;
   private volatile long consoleRun;
 
@@ -143,7 +144,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
   /**
    * @param listening the address of the replica's console; null if it has none
    */
-  void describe(Supplier<Reach> surroundings, HostAndPort listening) {
+  void describe(Function<ReplicaState, Reach> surroundings, HostAndPort listening) {
     reach = surroundings;
     console = Objects.toString(listening, null);
   }
@@ -391,7 +392,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         now - age / 1000,
         watch.takeover(),
         status,
-        reach.get().with(replica.storeReport()),
+        reach.apply(status.state()).with(replica.storeReport()),
         console,
         mail.services().orElse(null),
         warnings(),

@@ -118,7 +118,7 @@ public record ReplicaSetup(
         Tracing tracing = new Tracing(trace, watch.sink());
         ReplicaControl control =
             new ReplicaControl(prepared, connectionOptions, watch, supervised, mail)) {
-      control.describe(() -> network.reach(disk), opened.address());
+      control.describe(state -> network.reach(disk, state), opened.address());
       World world =
           disk.addTo(network.world(opened, mail))
               .answering(control)

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import vmft.json.Json;
 import vmft.protocol.ReplicaState;
@@ -24,6 +25,7 @@ final class EventTest {
           new ReplicaStatus.Pace(2, 3, 0.5, 10),
           new ReplicaStatus.Log(4, 5, 8),
           new ReplicaStatus.Pending(6, 7, 9),
+          ReplicaStatus.Work.NONE,
           "kv-1",
           1,
           false,
@@ -49,7 +51,9 @@ final class EventTest {
          "generation":1,"protectionOff":false,"weakness":"weak","holdNanos":10,
          "silenceLimitNanos":11,"maxSilenceNanos":12}
         """;
-    assertThat(((ObjectNode) Json.MAPPER.readTree(Json.line(STATUS))).<JsonNode>without("roster"))
+    assertThat(
+            ((ObjectNode) Json.MAPPER.readTree(Json.line(STATUS)))
+                .<JsonNode>without(List.of("roster", "batches", "returnsToJava")))
         .isEqualTo(Json.MAPPER.readTree(released));
     assertThat(Json.read(released.replace("{", "{\"ofALaterRelease\":{},"), ReplicaStatus.class))
         .contains(STATUS);

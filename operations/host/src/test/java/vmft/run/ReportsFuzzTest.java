@@ -78,6 +78,7 @@ final class ReportsFuzzTest implements FuzzTarget {
             new ReplicaStatus.Pace(1, 2, 1, 3),
             new ReplicaStatus.Log(4, 5, 6),
             new ReplicaStatus.Pending(7, 8, 9),
+            ReplicaStatus.Work.NONE,
             "m",
             1,
             false,

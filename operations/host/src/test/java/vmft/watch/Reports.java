@@ -29,6 +29,7 @@ final class Reports {
             new ReplicaStatus.Pace(2, 3_000_000, 1, 120_000),
             new ReplicaStatus.Log(4_000, 5_000, 8),
             new ReplicaStatus.Pending(6, 7, 9),
+            ReplicaStatus.Work.NONE,
             "kv-1",
             term,
             false,

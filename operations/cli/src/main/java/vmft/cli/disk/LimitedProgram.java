@@ -21,6 +21,9 @@ record LimitedProgram(int exitCode, List<String> lines) {
   /** The exit code of a program that was killed, as after its time. */
   static final int KILLED = 128 + 9;
 
+  /** Ctrl-C reaches the program, too. */
+  private static final int INTERRUPTED = 128 + 2;
+
   private static final int MAX_LINES = 10_000;
   private static final int MAX_LINE_CHARS = 2000;
 
@@ -54,7 +57,10 @@ record LimitedProgram(int exitCode, List<String> lines) {
           line.append(Character.isISOControl(next) ? ' ' : (char) next);
         }
       }
-      return new LimitedProgram(process.waitFor(), lines);
+      if (process.waitFor() == INTERRUPTED) {
+        throw new InterruptedException();
+      }
+      return new LimitedProgram(process.exitValue(), lines);
     } finally {
       process.destroyForcibly().waitFor();
     }

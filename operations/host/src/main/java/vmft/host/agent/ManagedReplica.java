@@ -235,7 +235,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
       throws InterruptedException {
     Optional<GuestAddress> address =
         services.published()
-            ? Optional.of(GuestAddress.behindGateways())
+            ? Optional.of(GuestAddress.behindGateways(input::fromHost))
             : blueprint.lan().flatMap(it -> GuestAddress.in(it, input::fromHost));
     return plugIn(services, input, settings).expecting(address.filter(it -> blueprint.bootsDisk()));
   }

@@ -375,7 +375,11 @@ public final class Advice {
     String change =
         keepsMemory && !differences.isEmpty() && !stop.isEmpty()
             ? "To change it, %srepeat this command without --new".formatted(stop)
-            : "To boot it with the change, %srepeat this command with %s".formatted(stop, boot);
+            : blueprint.bootsDisk() && !stop.isEmpty()
+                ? Program.named(
+                        "To boot it with the change, type ./vmft stop %s --power-off, then repeat this command")
+                    .formatted(name)
+                : "To boot it with the change, %srepeat this command with %s".formatted(stop, boot);
     String other =
         differences.contains(Setting.GUEST) ? " A second machine needs another --name." : "";
     return what.isEmpty()
