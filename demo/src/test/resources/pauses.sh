@@ -29,6 +29,7 @@ measure() {
 }
 
 vmft up my.qcow2 --memory "$memory" --address 192.168.1.50 --detach
+# shellcheck disable=SC2029  # the size is ours
 ssh $guest "mount -t tmpfs -o size=100% fill /mnt && head -c $used /dev/urandom >/mnt/fill && cksum /mnt/fill >/run/sum"
 ssh $guest 'perl -e "\$| = 1; print qq(\n) until select(undef, undef, undef, 0.01)"' | while read -r _; do echo "$EPOCHREALTIME" >>~/ticks; done &
 await_protected
