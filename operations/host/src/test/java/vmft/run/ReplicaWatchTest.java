@@ -135,6 +135,7 @@ class ReplicaWatchTest {
             null,
             null,
             null,
+            null,
             "kv",
             1,
             false,

@@ -385,6 +385,7 @@ final class ModelReplica extends SimReplica {
         null,
         null,
         null,
+        null,
         truth.name,
         term,
         false,

@@ -215,6 +215,7 @@ public final class Situation {
         null,
         null,
         null,
+        null,
         NAME,
         machine().term(),
         false,
