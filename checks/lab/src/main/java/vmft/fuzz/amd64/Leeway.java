@@ -143,6 +143,8 @@ final class Leeway {
       // AMD's processors have one more bit, which allows misaligned operands.
       case Mnemonic.LDMXCSR, Mnemonic.VLDMXCSR ->
           machine.vector() == Fault.PROTECTION && real.words()[Reg.MXCSR.ordinal()] >> 16 == 2;
+      // AMD's processors read 32 bits for a result of 16.
+      case Mnemonic.MOVSXD -> width() == Short.SIZE && real.vector() != RETIRED;
       // After REX.B, AMD's processors exchange rax and r8.
       case Mnemonic.PAUSE -> !keeps(Reg.RAX) || !keeps(Reg.R8);
       // It computes before it stores, so either may fault first.
