@@ -106,7 +106,7 @@ final class PciBus implements Device {
   @Override
   public long read(int port, int size) {
     if (port < DATA) {
-      return selected >>> Byte.SIZE * port & 0xff;
+      return Integer.toUnsignedLong(selected) >>> Byte.SIZE * port & 0xff;
     }
     ByteBuffer space = selects(0, 0) ? HOST_BRIDGE : selectedSpace();
     return space == null ? 0xff : space.get(selectedByte(port)) & 0xff;
@@ -143,7 +143,11 @@ final class PciBus implements Device {
   @Override
   public void save(StateWriter out) {
     out.putInt(selected);
-    functions.forEach(it -> out.putBytes(it.space.array()));
+    for (Function each : functions) {
+      byte[] space = new byte[VirtioPci.SPACE_BYTES];
+      each.space.get(0, space);
+      out.putBytes(space);
+    }
   }
 
   @Override
