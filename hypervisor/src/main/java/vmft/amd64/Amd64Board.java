@@ -55,7 +55,11 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
     devices.add(MemoryMap.LOCAL_APICS, apics);
     boolean hasPci = parts.config().slots().pci().isPresent();
     pci = hasPci ? new PciBus(parts.config().slots(), devices) : null;
-    handover = hasPci ? new Handover(engine.memory(), this::startNext, parts.notes()) : null;
+    handover =
+        hasPci
+            ? new Handover(
+                engine.memory(), Boot.of(parts.image()).successor(), this::startNext, parts.notes())
+            : null;
     if (hasPci) {
       devices.add(MemoryMap.PCI_BUS, pci);
       devices.add(MemoryMap.HANDOVER, handover);

@@ -2,6 +2,7 @@ package vmft.amd64;
 
 import java.util.function.Supplier;
 import vmft.engine.AddressRange;
+import vmft.image.BadImageException;
 import vmft.image.GuestImage;
 
 /**
@@ -10,8 +11,10 @@ import vmft.image.GuestImage;
  * @param kernel unpacks the kernel. A machine that is restored needs it only if its guest reboots
  * @param setupHeader that of a Linux {@code bzImage}; empty for other kernels
  * @param initrd location of the initial file system; empty if there is none
+ * @param successor reads the kernel that this one hands over
  */
-public record Boot(Supplier<GuestImage> kernel, byte[] setupHeader, AddressRange initrd)
+public record Boot(
+    Supplier<GuestImage> kernel, byte[] setupHeader, AddressRange initrd, Successor successor)
     implements GuestImage.Start {
   /** Offset of the setup header, in a {@code bzImage} and in the boot parameters. */
   public static final int SETUP_HEADER = 0x1f1;
@@ -19,10 +22,22 @@ public record Boot(Supplier<GuestImage> kernel, byte[] setupHeader, AddressRange
   /** The most that the boot parameters hold of it. */
   public static final int SETUP_HEADER_BYTES = 0x290 - SETUP_HEADER;
 
+  /** Makes an image of the parts that a {@link Handover} has received. */
+  @FunctionalInterface
+  public interface Successor {
+    GuestImage of(String name, byte[] kernel, byte[] initrd, long ramBytes)
+        throws BadImageException;
+  }
+
   /** How an image starts. One without a {@code Boot} is its own kernel. */
   static Boot of(GuestImage image) {
     return image.start() instanceof Boot boot
         ? boot
-        : new Boot(() -> image, new byte[0], AddressRange.EMPTY);
+        : new Boot(() -> image, new byte[0], AddressRange.EMPTY, Boot::refuse);
+  }
+
+  private static GuestImage refuse(String name, byte[] kernel, byte[] initrd, long ramBytes)
+      throws BadImageException {
+    throw new BadImageException(name, "this guest cannot hand a kernel over");
   }
 }

@@ -3,7 +3,6 @@ package vmft.amd64;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
-import vmft.amd64.boot.Amd64Images;
 import vmft.core.Note;
 import vmft.device.Device;
 import vmft.device.StateWriter;
@@ -38,6 +37,7 @@ final class Handover implements Device {
   private static final String NAME = "the kernel of the disk";
 
   private final GuestMemory memory;
+  private final Boot.Successor successor;
   private final Consumer<Kernel> board;
   private final Consumer<Note> notes;
 
@@ -47,7 +47,9 @@ final class Handover implements Device {
   /** The position among the pages of the three parts, while they are read. */
   private int nextPage;
 
-  Handover(GuestMemory memory, Consumer<Kernel> board, Consumer<Note> notes) {
+  Handover(
+      GuestMemory memory, Boot.Successor successor, Consumer<Kernel> board, Consumer<Note> notes) {
+    this.successor = successor;
     this.memory = memory;
     this.board = board;
     this.notes = notes;
@@ -80,7 +82,7 @@ final class Handover implements Device {
       byte[] initrd = part(2, limit - kernel.length, "its initrd, in half of the machine's memory");
       board.accept(
           new Kernel(
-              Amd64Images.handedOver(NAME, kernel, initrd, memory.size()),
+              successor.of(NAME, kernel, initrd, memory.size()),
               new String(arguments, StandardCharsets.ISO_8859_1)));
     } catch (BadImageException e) {
       notes.accept(new Note(Note.Kind.DEVICE_STOPPED, e.getMessage()));

@@ -4,6 +4,7 @@ import java.util.Optional;
 import vmft.amd64.Amd64Engines;
 import vmft.amd64.jit.Amd64Engine;
 import vmft.amd64.jit.SelfTest;
+import vmft.amd64.jit.SlowPaths;
 import vmft.device.disk.DiskImage;
 import vmft.engine.CpuEngine;
 import vmft.engine.EngineUnavailableException;
@@ -61,6 +62,16 @@ public enum Engine {
     return architecture == Architecture.AMD64
         ? SelfTest.obstacle().map(why -> "cannot run amd64 machines: " + why)
         : Optional.empty();
+  }
+
+  /** Why the amd64 machines of this host get no windows; empty if it runs none. */
+  public static Optional<String> obstacleToAmd64Windows() {
+    return SelfTest.obstacle().isEmpty() ? SelfTest.obstacleToWindows() : Optional.empty();
+  }
+
+  /** One line if the guest of this process has lately spent most of its time in slow paths. */
+  public static Optional<String> slowPathWarning() {
+    return SlowPaths.warning();
   }
 
   /** Whether the processor has all that amd64 needs. It may still fail the self-test. */

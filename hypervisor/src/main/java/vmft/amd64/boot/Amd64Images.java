@@ -70,7 +70,8 @@ public final class Amd64Images {
       disk = Optional.of(DiskFile.reopen(files.containerDisk()));
       digest += "," + GuestFiles.CONTAINER_DISK + "=" + disk.get().sha256();
     }
-    return new GuestImage(name, 0, segments, digest, new Boot(kernel, header, place), disk);
+    return new GuestImage(
+        name, 0, segments, digest, new Boot(kernel, header, place, Amd64Images::handedOver), disk);
   }
 
   /**
@@ -79,7 +80,7 @@ public final class Amd64Images {
    *
    * @param initrd empty for none
    */
-  public static GuestImage handedOver(String name, byte[] kernel, byte[] initrd, long ramBytes)
+  private static GuestImage handedOver(String name, byte[] kernel, byte[] initrd, long ramBytes)
       throws BadImageException {
     if (!BzImage.isOne(ByteBuffer.wrap(kernel))) {
       throw new BadImageException(name, "expected a Linux bzImage, found something else");
@@ -97,7 +98,7 @@ public final class Amd64Images {
         0,
         List.of(segment),
         "",
-        new Boot(packed::withDecompressor, packed.setupHeader(), place));
+        new Boot(packed::withDecompressor, packed.setupHeader(), place, Amd64Images::handedOver));
   }
 
   private static AddressRange lowRam(long ramBytes) {

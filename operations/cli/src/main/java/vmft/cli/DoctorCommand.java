@@ -9,7 +9,6 @@ import java.util.Locale;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import vmft.amd64.jit.SelfTest;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.Processor;
@@ -77,11 +76,7 @@ final class DoctorCommand extends Subcommand {
     try (Machine machine = Engine.DEFAULT.machine(MachineConfig.DEFAULT, GuestImage.EMPTY, null)) {
       String slow =
           WindowRules.obstacle()
-              .or(
-                  () ->
-                      Engine.obstacleTo(Architecture.AMD64).isEmpty()
-                          ? SelfTest.obstacleToWindows()
-                          : Optional.empty())
+              .or(Engine::obstacleToAmd64Windows)
               .map(WindowRules::warning)
               .or(WindowRules::lowLimit)
               .filter(it -> Engine.DEFAULT == Engine.JIT)

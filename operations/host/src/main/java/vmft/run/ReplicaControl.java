@@ -24,7 +24,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import vmft.amd64.jit.SlowPaths;
 import vmft.channel.HostAndPort;
 import vmft.channel.ReplicaId;
 import vmft.channel.netty.Responder;
@@ -406,7 +405,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     return Stream.of(
             ban.map(WindowRules::warning),
             WindowRules.shortage(),
-            SlowPaths.warning().filter(it -> generatesCode),
+            Engine.slowPathWarning().filter(it -> generatesCode),
             HostLimits.HERE.cgroupWarning())
         .flatMap(Optional::stream)
         .toList();

@@ -13,9 +13,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import vmft.amd64.boot.Amd64Images;
 import vmft.core.VmftException;
 import vmft.image.ElfFile;
+import vmft.image.GuestFiles;
+import vmft.machine.Architecture;
+import vmft.setup.Guests;
 
 /**
  * One file of a disk that another program has made. Such a file can name further files, even
@@ -98,7 +100,10 @@ public record ForeignDisk(Path file, String format) {
       }
       String start = start(path, SAMPLE_BYTES);
       ByteBuffer bytes = ISO_8859_1.encode(start);
-      if (ElfFile.isElf(bytes) || Amd64Images.recognizes(bytes) || start.startsWith("RSC\5", 56)) {
+      if (ElfFile.isElf(bytes)
+          || Guests.architectureOf(new GuestFiles(path, null, null, null, null, null))
+              == Architecture.AMD64
+          || start.startsWith("RSC\5", 56)) {
         return false;
       }
       long size = Files.size(path);

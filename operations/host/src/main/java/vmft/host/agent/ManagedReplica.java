@@ -35,7 +35,7 @@ import vmft.host.records.Obstacle;
 import vmft.host.records.Reach;
 import vmft.host.records.Setting;
 import vmft.log.LogEntry;
-import vmft.net.GuestAddress;
+import vmft.net.gateway.GuestAddress;
 import vmft.net.netty.GatewayClient;
 import vmft.packet.CableFault;
 import vmft.replica.Watchdog;

@@ -1,14 +1,14 @@
-package vmft.net;
+package vmft.net.gateway;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import vmft.net.GatewayPort;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Lan;
 import vmft.net.address.Subnet;
-import vmft.net.gateway.Dhcp;
 import vmft.packet.ArpPacket;
 import vmft.packet.EthernetFrame;
 import vmft.packet.Ipv4Address;

@@ -1,4 +1,4 @@
-package vmft.net;
+package vmft.net.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
