@@ -8,6 +8,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import vmft.cli.JavaCommand;
 import vmft.core.UserFolders;
 
@@ -44,6 +45,11 @@ final class GuideRun {
                 Files.createDirectory(folder.resolve("hosts")).toString()));
     guides.forEach(guide -> line.add(guide.toAbsolutePath().toString()));
     run(line);
+  }
+
+  /** The lab cannot reach Debian's mirrors, so a guide's command must find its guest built. */
+  void buildImage(String... options) throws Exception {
+    run(Stream.concat(Stream.of(VMFT, "image"), Stream.of(options)).toList());
   }
 
   void run(List<String> line) throws Exception {

@@ -17,9 +17,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Follows guides word for word in tools/lab. */
 @Tag("end-to-end")
 class OperatingGuideTest {
-  private static final List<Path> YOUR_VM =
-      List.of(Path.of("../docs/tutorials/YOUR_VM.md"), RESOURCES.resolve("own-disk.md"));
-
   @TempDir private Path folder;
   private GuideRun guide;
 
@@ -32,19 +29,19 @@ class OperatingGuideTest {
   /** From empty hosts to the replacement of a dead one. */
   @Test
   void everyCommandOfTheManualPrintsWhatItSays() throws Exception {
-    buildImage("linux", "--package", "postgresql");
+    guide.buildImage("linux", "--package", "postgresql");
     guide.follow(List.of(Path.of("../docs/tutorials/PROTECT.md")));
   }
 
   @Test
   void composeFileKeepsItsAddressesWhenItsPrimaryFreezes() throws Exception {
-    buildImage("--parts", "--package", "busybox-static");
+    guide.buildImage("--parts", "--package", "busybox-static");
     followOnHosts("addresses.md");
   }
 
   @Test
   void updatesFailNoRequestAndCloseNoSession() throws Exception {
-    buildImage("--parts", "--package", "busybox-static");
+    guide.buildImage("--parts", "--package", "busybox-static");
     followOnHosts("updates.md");
   }
 
@@ -81,35 +78,35 @@ class OperatingGuideTest {
   @Test
   @Tag("campaign")
   void deadGuestsBootAgainAndSlowOnesDoNot() throws Exception {
-    buildImage("--parts", "--package", "busybox");
-    buildImage("--parts", "--arch", "amd64", "--package", "busybox");
+    guide.buildImage("--parts", "--package", "busybox");
+    guide.buildImage("--parts", "--arch", "amd64", "--package", "busybox");
     followOnHosts("dead-guests.md");
   }
 
   @Test
   @Tag("campaign")
   void loadThrashingAndAStalledDiskResetNoGuest() throws Exception {
-    buildImage("--parts", "--package", "busybox");
+    guide.buildImage("--parts", "--package", "busybox");
     followOnHosts("slow-guests.md");
   }
 
   @Test
   void serviceIsReplacedAndRolledBackOnThreeHosts() throws Exception {
-    buildImage("--parts", "--package", "busybox");
+    guide.buildImage("--parts", "--package", "busybox");
     followOnHosts("services.md");
   }
 
   @Test
   @Tag("campaign")
   void hostsFinishAnInterruptedReplacement() throws Exception {
-    buildImage("--parts", "--package", "busybox");
+    guide.buildImage("--parts", "--package", "busybox");
     followOnHosts("interrupted.md");
   }
 
   @Test
   @Tag("campaign")
   void joinsBootsRestoresAndReplaysKeepAnUpdate() throws Exception {
-    buildImage("--parts", "--package", "busybox");
+    guide.buildImage("--parts", "--package", "busybox");
     followOnHosts("updated-copies.md");
   }
 
@@ -117,7 +114,7 @@ class OperatingGuideTest {
   @ValueSource(strings = {"", "--durable"})
   @Tag("campaign")
   void updatesEndWholeWhateverDies(String options) throws Exception {
-    buildImage("--parts", "--package", "busybox-static");
+    guide.buildImage("--parts", "--package", "busybox-static");
     String command =
         "    admin$ $RESOURCES/soak-updates.sh %d %s%n"
             .formatted(Integer.getInteger("vmft.updates", 100), options);
@@ -149,54 +146,8 @@ class OperatingGuideTest {
     followOnHosts("blog.md");
   }
 
-  @Test
-  void diskOutlivesItsHostAKernelUpdateAndABlackout() throws Exception {
-    followWithDisk("lvm", YOUR_VM);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"xfs", "btrfs"})
-  @Tag("campaign")
-  void otherDisksDoSoToo(String kind) throws Exception {
-    followWithDisk(kind, YOUR_VM);
-  }
-
-  @Test
-  @Tag("campaign")
-  void largeMachineGetsABackupAndTakesOver() throws Exception {
-    String commands =
-        """
-            client$ $RESOURCES/pauses.sh 1G 750M
-            client$ $RESOURCES/pauses.sh 8G 6G
-            client$ cat $FOLDER/pauses >%s
-        """
-            .formatted(Path.of("target/pauses.txt").toAbsolutePath());
-    followWithDisk("lvm", List.of(Files.writeString(folder.resolve("large.md"), commands)));
-  }
-
-  private void followWithDisk(String kind, List<Path> guides) throws Exception {
-    Path disk = Path.of("../target", kind + ".qcow2").toAbsolutePath();
-    if (Files.notExists(disk)) {
-      guide.run(List.of("../tools/make-disk", kind, disk.toString()));
-    }
-    buildImage("--loader");
-    String fetch = "    a$ ln -s '%s' my.qcow2 && cp '%1$s.key' $FOLDER/key%n".formatted(disk);
-    guide.follow(
-        Stream.concat(
-                Stream.of(
-                    RESOURCES.resolve("hosts.md"),
-                    Files.writeString(folder.resolve("fetch.md"), fetch)),
-                guides.stream())
-            .toList());
-  }
-
   private void followOnHosts(String... guides) throws Exception {
     guide.follow(
         Stream.concat(Stream.of("hosts.md"), Stream.of(guides)).map(RESOURCES::resolve).toList());
-  }
-
-  /** The lab cannot reach Debian's mirrors, so a guide's command must find its guest built. */
-  private void buildImage(String... options) throws Exception {
-    guide.run(Stream.concat(Stream.of(VMFT, "image"), Stream.of(options)).toList());
   }
 }
