@@ -5,7 +5,7 @@ address=${SERVER:-127.0.0.1}:$2
 case $1 in
   serve)
     mkdir -p /var/log/nginx /var/lib/nginx
-    sed -e "s/listen 80/listen $address/" -e 's|/var/www/html|/usr/share/nginx/html|' -e '/^user /d' \
+    sed -e "s/listen 80/listen $address/" -e 's|/var/www/html|/usr/share/nginx/html|' -e '/^user /d' -e 's/listen \[::][^;]*;//' \
       /usr/lib/vmft/services/nginx/nginx.conf >/tmp/nginx.conf
     echo "vmft: ready"
     exec nginx -c /tmp/nginx.conf
