@@ -38,7 +38,7 @@ measure 'takeover and new backup' kill_replica 'runs it'
 measure failover vmft failover my
 ssh $guest 'cksum /mnt/fill | cmp /run/sum' && kill -0 $!
 
-# A reset falls into the copy of the memory.
+# The guest resets while a new backup joins, and the machine must become protected again.
 kill_replica 'is the backup'
 ssh $guest 'systemd-run --on-active=2 --timer-property=AccuracySec=1 reboot --force'
 await_protected

@@ -194,7 +194,7 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
     }
   }
 
-  /** With PCI, only the bus reaches the virtio slots. */
+  /** Whether a device answers at an address. With PCI, only the bus reaches the virtio slots. */
   private boolean answers(MemoryMap place, long address) {
     return place.contains(address) && (pci == null || place.ordinal() >= MemoryMap.VIRTIO.size());
   }

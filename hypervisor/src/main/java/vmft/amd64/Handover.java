@@ -31,7 +31,10 @@ final class Handover implements Device {
   /** Linux takes 2,047 bytes, and the board may add some. */
   private static final int MAX_ARGUMENTS = 2000;
 
-  /** For kernel and initrd together. They pass through the heap while the guest stands still. */
+  /**
+   * The limit for kernel and initrd together. They pass through the heap while the guest stands
+   * still.
+   */
   private static final long MAX_BYTES = 512 << 20;
 
   private static final String NAME = "the kernel of the disk";

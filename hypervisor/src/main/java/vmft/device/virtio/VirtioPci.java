@@ -30,7 +30,9 @@ public record VirtioPci(VirtioDevice device) {
   private static final int QUEUE_VECTOR = 0x1a;
   private static final int NO_VECTOR = 0xffff;
 
-  /** By the offset of a field of the common part: the same register of the MMIO transport. */
+  /**
+   * The register of the MMIO transport for each field of the common part, by the field's offset.
+   */
   private static final Map<Integer, Integer> REGISTERS =
       Map.ofEntries(
           entry(0x00, VirtioDevice.DEVICE_FEATURES_SELECT),

@@ -7,7 +7,7 @@
  * -device virtio-net-device,netdev=n0,mac=52:54:00:12:34:56
  * </pre>
  *
- * <p>The switch and each client run on a thread of their own. Callbacks run on that thread and must
- * not block.
+ * <p>The switch and each client have a thread of their own. The switch's callbacks run on the
+ * thread that has brought the frame, and a client's on its own. Callbacks must not block.
  */
 package vmft.net.netty;

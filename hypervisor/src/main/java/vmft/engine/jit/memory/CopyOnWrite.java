@@ -29,7 +29,7 @@ final class CopyOnWrite implements MemorySnapshot {
   private final BitSet changed;
   private final BitSet filled;
 
-  /** By huge page: what has happened to each of its pages; null until something has. */
+  /** The states of the pages, in one array for each huge page; null until one is needed. */
   private final AtomicReferenceArray<AtomicIntegerArray> states;
 
   private int copied;

@@ -35,7 +35,7 @@ public record ForeignDisk(Path file, String format) {
 
   private static final String SPARSE_VMDK = "KDMV";
 
-  /** By the first bytes of a file: its format. The last two are named only to refuse them. */
+  /** The formats of files, by their first bytes. The last two are named only to refuse them. */
   private static final Map<String, String> CONTAINERS =
       Map.of(
           "QFI\373",
@@ -51,7 +51,7 @@ public record ForeignDisk(Path file, String format) {
           "<<< ",
           "vdi");
 
-  /** By offset: the signatures of a partition table, XFS, ext4, Btrfs, LVM and ISO 9660. */
+  /** The signatures of a partition table, XFS, ext4, Btrfs, LVM and ISO 9660, by their offsets. */
   private static final Map<Integer, String> CONTENTS =
       Map.of(
           510,

@@ -17,7 +17,7 @@ import vmft.packet.MacAddress;
  */
 public record LoaderReport(List<String> lines) {
   private static final String PREFIX = "vmft-loader: ";
-  private static final Duration LIMIT = Duration.ofMinutes(3);
+  private static final Duration SEARCH_TIMEOUT = Duration.ofMinutes(3);
 
   /**
    * @param command runs the loader with {@code vmft.inspect}
@@ -26,7 +26,8 @@ public record LoaderReport(List<String> lines) {
    */
   public static LoaderReport of(List<String> command, Path shown)
       throws IOException, InterruptedException {
-    LimitedProgram run = LimitedProgram.run(command, LIMIT, line -> line.startsWith("vmft"));
+    LimitedProgram run =
+        LimitedProgram.run(command, SEARCH_TIMEOUT, line -> line.startsWith("vmft"));
     LoaderReport result =
         new LoaderReport(
             run.lines().stream()
@@ -37,7 +38,7 @@ public record LoaderReport(List<String> lines) {
       String otherwise =
           run.exitCode() == LimitedProgram.KILLED
               ? "its boot menu was not found within %d minutes; check its file systems"
-                  .formatted(LIMIT.toMinutes())
+                  .formatted(SEARCH_TIMEOUT.toMinutes())
               : "cannot look for its kernel: " + run.lastLine();
       throw VmftException.badInput("%s: %s", shown, result.first("error").orElse(otherwise));
     }

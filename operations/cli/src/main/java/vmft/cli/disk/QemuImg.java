@@ -24,11 +24,11 @@ public final class QemuImg {
   private static final int MAX_BACKING_FILES = 32;
   private static final long MAX_BYTES = 16L << 40;
 
-  /** For reading the tables of an image. */
-  private static final Duration CHECK_TIME = Duration.ofMinutes(2);
+  /** How long qemu-img may read the tables of an image. */
+  private static final Duration CHECK_TIMEOUT = Duration.ofMinutes(2);
 
-  /** A copy has no useful limit, but it shows its progress. */
-  private static final Duration COPY_TIME = Duration.ofDays(7);
+  /** How long it may copy. No shorter limit suits all disks, and a copy shows its progress. */
+  private static final Duration COPY_TIMEOUT = Duration.ofDays(7);
 
   private static final String MAX_MEMORY = "--as=" + (3L << 30);
 
@@ -73,7 +73,7 @@ public final class QemuImg {
     requireSuccess(
         disk,
         run(
-            COPY_TIME,
+            COPY_TIMEOUT,
             shows,
             "convert",
             "-p",
@@ -98,13 +98,13 @@ public final class QemuImg {
     }
     String alone = "json:" + Json.line(options);
     LimitedProgram answer =
-        requireSuccess(disk, run(CHECK_TIME, line -> true, "info", "--output=json", alone));
+        requireSuccess(disk, run(CHECK_TIMEOUT, line -> true, "info", "--output=json", alone));
     Info info =
         Json.read(
                 String.join("", answer.lines().stream().dropWhile(it -> !it.equals("{")).toList()),
                 Info.class)
             .orElseThrow(() -> disk.refusal("qemu-img cannot describe it"));
-    if (run(CHECK_TIME, line -> false, "check", alone).exitCode() == CORRUPT) {
+    if (run(CHECK_TIMEOUT, line -> false, "check", alone).exitCode() == CORRUPT) {
       throw disk.refusal(
           "it is cut short or damaged; copy it again, or see: qemu-img check " + disk.file());
     }
