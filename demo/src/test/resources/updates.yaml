@@ -7,7 +7,7 @@ services:
     ports: ["7000:7000"]
   web:
     image: ./images:box
-    command: [busybox, sh, -c, '[ $$VERSION != broken ] || { echo out of order; exit 3; }; busybox sleep 1; exec busybox httpd -f -h /etc']
+    command: [busybox, sh, -c, '[ $$VERSION != broken ] || { echo out of order; exit 3; }; [ $$VERSION != mute ] || { echo never listens; exec busybox sleep 999; }; busybox sleep 1; exec busybox httpd -f -h /etc']
     init: true
     environment: [VERSION]
     ports: ["80:80"]
