@@ -1,5 +1,7 @@
 package vmft.fuzz.amd64;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Tag;
@@ -18,6 +20,15 @@ class Amd64FuzzerTest {
         assertThat(fuzzer.run(seed)).as("seed %d", seed).isEmpty();
       }
       assertThat(fuzzer.untried()).isEmpty();
+    }
+  }
+
+  /** These reach fsin, a movsxd of 16 bits, and a dpps whose sum raises an unmasked exception. */
+  @ParameterizedTest
+  @ValueSource(longs = {682099195, 750338957, 613949343})
+  void rareCasesGiveTheProcessorsResult(long seed) throws Exception {
+    try (UserFuzzer fuzzer = new UserFuzzer()) {
+      assertThat(fuzzer.run(seed)).isEmpty();
     }
   }
 

@@ -1,5 +1,11 @@
 package vmft.amd64.jit.isa;
 
+import vmft.amd64.Bits;
+import com.github.icedland.iced.x86.info.InstructionInfoFactory;
+import com.github.icedland.iced.x86.dec.Decoder;
+import java.util.stream.Stream;
+import java.util.HexFormat;
+import java.util.List;
 import static com.github.icedland.iced.x86.Mnemonic.*;
 
 import com.github.icedland.iced.x86.EncodingKind;
@@ -23,6 +29,14 @@ final class Vectors {
   private static final int QUIET = 1 << 22;
   private static final int DEFAULT_NAN = 0xffc0_0000;
   private static final long DEFAULT_DOUBLE_NAN = 0xfff8L << 48;
+
+  private static final int CHOOSES_FIRST_PRODUCT = 0x10;
+
+  /** The steps of a dot product of ymm0 and ymm1: vmulps, and vhaddps twice. */
+  private static final List<Op> FLOAT_STEPS = decode("c5fc59c1", "c5ff7cc0", "c5ff7cc0");
+
+  /** The same for doubles: vmulpd and vhaddpd. */
+  private static final List<Op> DOUBLE_STEPS = decode("c5fd59c1", "c5fd7cc0");
 
   private final Operands operands;
   private final Cpu cpu;
@@ -138,8 +152,11 @@ final class Vectors {
 
   /** Which NaN a sum returns differs between processors, so each becomes the default one. */
   private void dotProduct(Op op) {
-    path.execute(op);
     int size = op.mnemonic == DPPD || op.mnemonic == VDPPD ? Double.BYTES : Float.BYTES;
+    if ((~cpu.get(Reg.MXCSR) & Bits.MXCSR_MASKS) != 0) {
+      raiseByStep(op, size);
+    }
+    path.execute(op);
     for (int i = 0; i < op.sizeOf(0) / size; i++) {
       long bits = element(offsetOf(op, 0), i, size);
       if (size == Double.BYTES
@@ -149,6 +166,43 @@ final class Vectors {
             offsetOf(op, 0), i, size, size == Double.BYTES ? DEFAULT_DOUBLE_NAN : DEFAULT_NAN);
       }
     }
+  }
+
+  /**
+   * Raises the unmasked exception of a dot product. The processor looks for one after the products
+   * and after each round of sums, so MXCSR gets the flags of all earlier steps, and of no later one
+   * (Intel SDM, volume 2, DPPS, "Operation"). Changes no register but MXCSR.
+   */
+  private void raiseByStep(Op op, int size) {
+    int last = op.instruction.getOpCount() - 2;
+    int bytes = op.sizeOf(0);
+    byte[] factors = new byte[2 * YMM_BYTES];
+    if (op.memory == Op.NONE) {
+      cpu.bytes.get(offsetOf(op, last), factors, 0, bytes);
+    } else {
+      operands.mmu.read(path.load(op), factors, bytes);
+    }
+    cpu.bytes.get(offsetOf(op, last - 1), factors, YMM_BYTES, bytes);
+    for (int at = 0; at < factors.length; at += size) {
+      if ((op.instruction.getImmediate8() & CHOOSES_FIRST_PRODUCT << at % XMM_BYTES / size) == 0) {
+        Arrays.fill(factors, at, at + size, (byte) 0);
+      }
+    }
+    byte[] saved = new byte[factors.length];
+    cpu.bytes.get(Cpu.VECTORS, saved).put(Cpu.VECTORS, factors);
+    try {
+      (size == Double.BYTES ? DOUBLE_STEPS : FLOAT_STEPS).forEach(path::compute);
+    } finally {
+      cpu.bytes.put(Cpu.VECTORS, saved);
+    }
+  }
+
+  /** Decodes instructions that are written in hexadecimal. */
+  private static List<Op> decode(String... instructions) {
+    return Stream.of(instructions)
+        .map(it -> new Decoder(64, HexFormat.of().parseHex(it)).decode())
+        .map(it -> new Op(it, new InstructionInfoFactory()))
+        .toList();
   }
 
   /** After a fault, the elements before it are loaded, and their part of the mask is clear. */
