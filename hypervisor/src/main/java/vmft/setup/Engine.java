@@ -51,7 +51,7 @@ public enum Engine {
             why -> {
               throw new EngineUnavailableException("this host " + why);
             });
-    if (this == JIT && tuning.windows() != Amd64Engine.Haste.NEVER) {
+    if (this == JIT && tuning.windows() != Amd64Engine.Thresholds.NEVER) {
       SelfTest.obstacleToWindows().ifPresent(WindowRules::turnOff);
     }
     return this == JIT ? tuning : tuning.interpreting();

@@ -40,21 +40,21 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
   private static final int LONGEST_BLOCK = Mmu.PAGE;
 
   /** How soon a program gets windows, and then a loop code of its own. */
-  public enum Haste {
+  public enum Thresholds {
     NEVER(1, 1),
     USUAL(1024, 32),
     /** For tests. Windows also stay, whatever they cost. */
     AT_ONCE(0, 2);
 
-    /** See {@link Payoff}. */
-    private final int trial;
+    /** The slices that an address space runs before it gets windows; see {@link Payoff}. */
+    private final int windowSlices;
 
-    /** How often runs have to stop at the head of a loop. */
-    private final int hot;
+    /** The stops at the head of a loop after which the loop gets code of its own. */
+    private final int hotLoopStops;
 
-    Haste(int trial, int hot) {
-      this.trial = trial;
-      this.hot = hot;
+    Thresholds(int windowSlices, int hotLoopStops) {
+      this.windowSlices = windowSlices;
+      this.hotLoopStops = hotLoopStops;
     }
   }
 
@@ -69,14 +69,19 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
    *     assertions, as in tests
    */
   public record Tuning(
-      int codeBytes, int slice, boolean interprets, Haste windows, HostModel host, boolean verifies)
+      int codeBytes,
+      int slice,
+      boolean interprets,
+      Thresholds windows,
+      HostModel host,
+      boolean verifies)
       implements Amd64Engines {
     public static final Tuning USUAL =
         new Tuning(
             256 << 20,
             SLICE,
             false,
-            Haste.USUAL,
+            Thresholds.USUAL,
             HostModel.REAL,
             Verifier.class.desiredAssertionStatus());
 
@@ -89,15 +94,15 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
     }
 
     public Tuning interpreting() {
-      return new Tuning(codeBytes, slice, true, Haste.NEVER, host, verifies);
+      return new Tuning(codeBytes, slice, true, Thresholds.NEVER, host, verifies);
     }
 
     public Tuning withoutWindows() {
-      return new Tuning(codeBytes, slice, interprets, Haste.NEVER, host, verifies);
+      return new Tuning(codeBytes, slice, interprets, Thresholds.NEVER, host, verifies);
     }
 
     public Tuning eager() {
-      return new Tuning(codeBytes, slice, interprets, Haste.AT_ONCE, host, verifies);
+      return new Tuning(codeBytes, slice, interprets, Thresholds.AT_ONCE, host, verifies);
     }
 
     public Tuning on(HostModel model) {
@@ -112,7 +117,7 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
     @Override
     public Amd64Engine create(long ramBytes, int harts, Amd64Bus bus) {
       NativeCall.bind();
-      HostMmu mmu = windows == Haste.NEVER ? null : WindowRules.mmu();
+      HostMmu mmu = windows == Thresholds.NEVER ? null : WindowRules.mmu();
       return build(
           new AddressRange(0, ramBytes),
           bus,
@@ -145,10 +150,10 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
       Deque<Runnable> releases) {
     super(0, ramBytes, hostMmu != null, tuning.slice, releases);
     long ramEnd = bus.windows().stream().mapToLong(AddressRange::base).reduce(ramBytes, Math::min);
-    isEager = tuning.windows == Haste.AT_ONCE;
+    isEager = tuning.windows == Thresholds.AT_ONCE;
     code = codeMemory(tuning.codeBytes);
     releases.push(code::free);
-    pool = new WindowPool(ram, hostMmu, tuning.windows.trial);
+    pool = new WindowPool(ram, hostMmu, tuning.windows.windowSlices);
     releases.push(pool::free);
     contexts = new Contexts(ram, ramEnd, pool, this::prepare);
     releases.push(contexts::free);
@@ -180,7 +185,7 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
             observer,
             tuning.interprets,
             number > 1,
-            tuning.windows.hot);
+            tuning.windows.hotLoopStops);
     for (int i = 0; i < number; i++) {
       Cpu cpu = cpus.get(i);
       cpu.load(Amd64State.initial(0).words());

@@ -9,6 +9,7 @@ import vmft.amd64.jit.codegen.CodeCache;
 import vmft.amd64.jit.codegen.CodeCache.Entry;
 import vmft.amd64.jit.codegen.Exit;
 import vmft.amd64.jit.codegen.Exits;
+import vmft.amd64.jit.codegen.LookedUp;
 import vmft.amd64.jit.isa.InstructionSet;
 import vmft.amd64.jit.isa.Interpreter;
 import vmft.amd64.jit.isa.Op;
@@ -77,7 +78,7 @@ final class Executor {
   // Where generated code continues, if the code has not changed meanwhile
   private int continuation = NONE;
   private int uncounted;
-  private int lookedUp;
+  private LookedUp lookedUp = LookedUp.NOTHING;
   private int codeVersion;
 
   /** The loan that the code at the continuation may rely on. */
@@ -187,11 +188,7 @@ final class Executor {
 
   /** See {@link Exits#lookedUp}. An entry from the jump cache expects its address. */
   private long expectedInRsi() {
-    if (lookedUp == 0) {
-      return cpu.get(Reg.RIP);
-    }
-    long address = cpu.word(lookedUp & 15);
-    return contexts.current().delta(address) + ((lookedUp & Exits.POINTER) != 0 ? address : 0);
+    return lookedUp.valueOfRsi(cpu, contexts.current());
   }
 
   /** The hart has entered a handler, or has failed to. */
@@ -204,7 +201,7 @@ final class Executor {
   private Outcome continueAt(int position, int uncountedThere) {
     continuation = position;
     uncounted = uncountedThere;
-    lookedUp = 0;
+    lookedUp = LookedUp.NOTHING;
     codeVersion = contexts.codeVersion();
     return Outcome.GOES_ON;
   }

@@ -103,7 +103,7 @@ final class BasicCode {
     int guest = Emitter.number(op.instruction.getOp0Register());
     memory.offset(op, destination(guest), op.sizeOf(0) == Long.BYTES);
     e.storeGuest(guest, destination(guest));
-    memory.changed(1 << guest);
+    memory.changed(Changed.guest(guest));
   }
 
   private void push(Op op) {
@@ -114,27 +114,27 @@ final class BasicCode {
       pushRax(() -> x.memory(MOV, RAX, RBP, Context.TEMPORARY));
       return;
     }
-    Address top = memory.word(RSP, -Long.BYTES, true);
+    Address top = memory.quadword(RSP, -Long.BYTES, true);
     block.access(STORE, true, e.valueOf(Emitter.number(op.instruction.getOp0Register()), RAX), top);
-    e.add(Emitter.STACK, -Long.BYTES);
+    e.moveStack(-Long.BYTES);
   }
 
   /**
    * @param load writes the code that sets rax
    */
   private void pushRax(Runnable load) {
-    Address top = memory.word(RSP, -Long.BYTES, true);
+    Address top = memory.quadword(RSP, -Long.BYTES, true);
     load.run();
     block.access(STORE, true, RAX, top);
-    e.add(Emitter.STACK, -Long.BYTES);
+    e.moveStack(-Long.BYTES);
   }
 
   private void pop(int guest) {
     block.mayAccess();
-    block.access(MOV, true, destination(guest), memory.word(RSP, 0, false));
-    e.add(Emitter.STACK, Long.BYTES);
+    block.access(MOV, true, destination(guest), memory.quadword(RSP, 0, false));
+    e.moveStack(Long.BYTES);
     e.storeGuest(guest, destination(guest));
-    memory.changed(1 << guest);
+    memory.changed(Changed.guest(guest));
   }
 
   /** SBCL begins each function with this. An address with rsp would be that after the pop. */
@@ -144,7 +144,7 @@ final class BasicCode {
       return false;
     }
     block.mayAccess();
-    block.access(MOV, true, RAX, memory.word(RSP, 0, false));
+    block.access(MOV, true, RAX, memory.quadword(RSP, 0, false));
     x.memory(STORE, RAX, RBP, Context.TEMPORARY);
     Address target = memory.operand(op, true);
     if (target.base() == RAX) {
@@ -153,13 +153,13 @@ final class BasicCode {
     }
     x.memory(MOV, RAX, RBP, Context.TEMPORARY);
     block.access(STORE, true, RAX, target);
-    e.add(Emitter.STACK, Long.BYTES);
+    e.moveStack(Long.BYTES);
     return true;
   }
 
   private void leave() {
     block.mayAccess();
-    block.access(MOV, true, RAX, memory.word(RBP, 0, false));
+    block.access(MOV, true, RAX, memory.quadword(RBP, 0, false));
     x.memory(LEA, RSI, e.home(RBP), Long.BYTES);
     e.storeGuest(RBP, RAX);
     e.storeGuest(RSP, RSI);
@@ -189,11 +189,11 @@ final class BasicCode {
     } else {
       block.access(MOV, true, destination(guest), new Address(Emitter.STACK, block.stackDebt));
       e.storeGuest(guest, destination(guest));
-      memory.changed(1 << guest);
+      memory.changed(Changed.guest(guest));
       block.stackDebt += Long.BYTES;
     }
     if (isLast) {
-      e.add(Emitter.STACK, block.stackDebt);
+      e.moveStack(block.stackDebt);
       block.stackDebt = 0;
     }
   }
@@ -219,7 +219,7 @@ final class BasicCode {
       e.loadGuest(RAX, RSP);
       x.immediate(op.mnemonic == Mnemonic.ADD ? ADD_I : SUB_I, RAX, value);
     }
-    e.add(Emitter.STACK, op.mnemonic == Mnemonic.ADD ? value : -value);
+    e.moveStack(op.mnemonic == Mnemonic.ADD ? value : -value);
   }
 
   /** The host must not raise #DE, so the interpreter gets each division that might. */

@@ -8,6 +8,7 @@ import java.util.Deque;
 import vmft.amd64.jit.memory.CodePage;
 import vmft.engine.jit.memory.FaultExits;
 import vmft.engine.jit.platform.X86Assembler;
+import vmft.log.Invariants;
 
 /** The state of the block that is being written, and its exits. */
 final class BlockWriter {
@@ -47,6 +48,11 @@ final class BlockWriter {
   /** Where the present instruction starts over, with saved flags. */
   private int retry;
 
+  /**
+   * Whether the present instruction has called {@link #mayExit}, so that {@link #retry} is its own.
+   */
+  private boolean isReadyToExit;
+
   BlockWriter(Emitter e, Stubs stubs, Exits exits, FaultExits faultExits) {
     this.faultExits = faultExits;
     this.e = e;
@@ -57,10 +63,33 @@ final class BlockWriter {
 
   /** The following blocks belong to this page. */
   void begin(CodePage ofBlocks, BitSet avoidedThere, Loop around) {
+    check(cold.isEmpty(), "the cold code to be written before the page or the loop changes");
     page = ofBlocks;
     avoided = avoidedThere;
     loop = around;
     e.useRegisters(loop, page.usesWindows() ? stubs.translateStack : 0);
+  }
+
+  /** Starts a block at an offset in the page, with the flags as they arrive there. */
+  void startBlock(int start, Flags atStart) {
+    check(stackDebt == 0, "the previous block to have paid its debt to the stack pointer");
+    flags = atStart;
+    uncounted = 0;
+    e.forgetRax();
+    startInstruction(start);
+  }
+
+  /** Makes the instruction at an offset in the page the present one. */
+  void startInstruction(int start) {
+    offset = start;
+    isReadyToExit = false;
+    e.startInstruction();
+  }
+
+  private void check(boolean holds, String rule) {
+    if (!holds) { // so that the usual case allocates nothing
+      Invariants.check(false, "translator: expected %s; violated at offset=%d", rule, offset);
+    }
   }
 
   void later(Runnable writer) {
@@ -81,6 +110,8 @@ final class BlockWriter {
 
   /** Starts an instruction that may exit. It may change no register before its last exit. */
   void mayExit() {
+    check(stackDebt == 0, "an exact stack pointer where an instruction may start over");
+    isReadyToExit = true;
     flags.clobber();
     retry = x.position();
     hasTranslated = false;
@@ -122,7 +153,7 @@ final class BlockWriter {
       block.x.bytes(0x48, 0xb8); // mov rax, which never runs. It keeps the two words from decoders
       block.faultExits.add(block.x, access);
       block.e.moveHomes(MOV, lent);
-      block.e.add(Emitter.STACK, stackDebt);
+      block.e.moveStack(stackDebt);
       block.leave(exit, flags);
     }
   }
@@ -178,6 +209,13 @@ final class BlockWriter {
 
   /** Returns the number of a new exit at the present instruction. */
   int exit(Exit kind, int detail) {
+    check(!e.hasChangedGuest(), "an instruction to change no register before its last exit");
+    if (kind == Exit.WINDOW) {
+      check(page.usesWindows(), "an access to a window only in code for windows");
+    } else {
+      check(isReadyToExit, "mayExit before an exit");
+      check(flags.areSaved(), "saved flags at an exit");
+    }
     return exits.add(kind, page.number, offset, uncounted, retry, detail);
   }
 

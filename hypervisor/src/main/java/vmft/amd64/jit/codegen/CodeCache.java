@@ -319,15 +319,15 @@ public final class CodeCache implements Host, CodePages.Owner {
   /**
    * A run has stopped at a backward jump.
    *
-   * @param hot how often that has to happen before the loop gets code of its own
+   * @param hotLoopStops how often that has to happen before the loop gets code of its own
    */
-  public void sample(CodePage page, int head, int hot) {
+  public void sample(CodePage page, int head, int hotLoopStops) {
     Blocks blocks = blocksOf(page);
-    if (!page.usesWindows() || blocks.countSample(head) != hot) {
+    if (!page.usesWindows() || blocks.countSample(head) != hotLoopStops) {
       return;
     }
     writer.begin(page, blocks.avoided, null);
-    Loop loop = new Loop(head, translator::inLoops);
+    Loop loop = new Loop(head, translator::loopCandidate);
     if (!loop.gains()) {
       return;
     }

@@ -71,6 +71,9 @@ final class Emitter {
   private int inRax;
   private int inRaxAt;
 
+  /** Whether code has set a general register of the guest since {@link #startInstruction}. */
+  private boolean hasChangedGuest;
+
   Emitter(X86Assembler x) {
     this.x = x;
     encoder = new Encoder(64, x::put);
@@ -122,7 +125,21 @@ final class Emitter {
     return inRaxAt == x.position();
   }
 
+  void startInstruction() {
+    hasChangedGuest = false;
+  }
+
+  boolean hasChangedGuest() {
+    return hasChangedGuest;
+  }
+
   // These leave the flags alone
+
+  /** Adds a distance to the guest's stack pointer, without a new lookup of its region. */
+  void moveStack(int distance) {
+    hasChangedGuest = true;
+    add(STACK, distance);
+  }
 
   /** Sets a register to the low half of one of the guest's. */
   void loadLowHalf(int host, int guest) {
@@ -148,6 +165,7 @@ final class Emitter {
 
   /** Changes rsi if it sets the stack pointer. */
   void storeGuest(int guest, int host) {
+    hasChangedGuest = true;
     if (isPointer(guest)) {
       x.move(STACK, host);
       x.call(translateStack);

@@ -15,10 +15,6 @@ public final class Exits {
 
   private static final Exit[] KINDS = Exit.values();
 
-  // In lookedUp, beside the number of a register
-  public static final int DELTA = 16;
-  public static final int POINTER = 32;
-
   // Fields
   private static final int KIND_AND_PAGE = 0;
   private static final int OFFSET = 1;
@@ -68,10 +64,10 @@ public final class Exits {
    *
    * @param lookedUp see {@link #lookedUp}
    */
-  void continueAt(int first, int position, int uncounted, int lookedUp) {
+  void continueAt(int first, int position, int uncounted, LookedUp lookedUp) {
     for (int at = first * FIELDS; at < size * FIELDS; at += FIELDS) {
       fields.put(at + NEXT, position);
-      fields.put(at + OFFSET, fields.get(at + OFFSET) | lookedUp << 16);
+      fields.put(at + OFFSET, fields.get(at + OFFSET) | lookedUp.pack() << 16);
       fields.put(at + COUNTS, fields.get(at + COUNTS) | uncounted << 16);
     }
   }
@@ -91,12 +87,9 @@ public final class Exits {
     return next(exit) == 0 ? field : field & 0xffff;
   }
 
-  /**
-   * What the code at {@link #next} expects in rsi: the {@link #DELTA} for one of the guest's
-   * registers, or that register as a {@link #POINTER} into a window. 0 for nothing.
-   */
-  public int lookedUp(int exit) {
-    return next(exit) == 0 ? 0 : fields.get(exit * FIELDS + OFFSET) >> 16;
+  /** Returns what the code at {@link #next} expects in rsi. */
+  public LookedUp lookedUp(int exit) {
+    return LookedUp.unpack(next(exit) == 0 ? 0 : fields.get(exit * FIELDS + OFFSET) >> 16);
   }
 
   /** Instructions that have retired, but that the code has not subtracted yet. May be negative. */

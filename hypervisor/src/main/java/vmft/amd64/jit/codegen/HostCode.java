@@ -122,15 +122,17 @@ final class HostCode {
    * @param address of its memory operand
    * @return the guest's registers that may have changed, as {@link MemoryCode#changed} takes them
    */
-  int write(Op op, Address address) {
+  Changed write(Op op, Address address) {
     if (op.addressesBit()) { // with the bit's number in rax, from MemoryCode
       Instruction plain = plain(op, address);
       plain.setOp1Register(name(RAX, op.size));
       e.encode(plain);
-      return -1;
+      return Changed.HOST_RSI;
     }
     if (op.mnemonic == Mnemonic.MOV && writeMove(op, address)) {
-      return op.memory == 0 ? 0 : 1 << Emitter.number(op.instruction.getOp0Register());
+      return op.memory == 0
+          ? Changed.NOTHING
+          : Changed.guest(Emitter.number(op.instruction.getOp0Register()));
     }
     assign(op, address.base());
     boolean isAdded = address.base() == RAX && usesRax;
@@ -161,8 +163,8 @@ final class HostCode {
     e.moveHomes(MOV, lent);
     // Comparisons of strings set ecx.
     return usesRsi || op.impliesRax()
-        ? -1
-        : written | lent | (op.kind == Kind.VECTOR ? 1 << RCX : 0);
+        ? Changed.HOST_RSI
+        : new Changed(written | lent | (op.kind == Kind.VECTOR ? 1 << RCX : 0), false);
   }
 
   /**

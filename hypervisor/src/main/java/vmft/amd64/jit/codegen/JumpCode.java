@@ -53,7 +53,7 @@ final class JumpCode {
         || i.isJmpShortOrNear()
         || i.isCallNear()
         || op.mnemonic == Mnemonic.JRCXZ) {
-      return MemoryCode.isNear(i.getNearBranch64());
+      return MemoryCode.fitsDisplacement(i.getNearBranch64());
     }
     return i.isJmpNearIndirect()
         || i.isCallNearIndirect()
@@ -81,8 +81,8 @@ final class JumpCode {
       jump(target);
     } else if (op.mnemonic == Mnemonic.RET) {
       block.mayExit();
-      block.access(MOV, true, RSI, memory.word(RSP, 0, false));
-      e.add(Emitter.STACK, i.getStackPointerIncrement());
+      block.access(MOV, true, RSI, memory.quadword(RSP, 0, false));
+      e.moveStack(i.getStackPointerIncrement());
       subtract(block.uncounted + 1);
       x.jumpIf(LESS_EQUAL, block.stubs.stopAtReturn);
       x.ret(); // the code after the call checks the target
@@ -167,7 +167,7 @@ final class JumpCode {
     }
     Flags taken = block.flags.copy();
     if (target >= 0 && target <= block.offset) { // a loop, so its code stays together
-      memory.lookedUp = 0;
+      memory.forgetRsi();
       int notTaken = x.jumpIf(condition ^ 1);
       taken.save();
       jumpAndCheck(target, uncounted, NO_CALL);
@@ -259,10 +259,10 @@ final class JumpCode {
     if (!isDirect && !block.usesWindow) {
       x.memory(STORE, RSI, RBP, Context.TEMPORARY);
     }
-    Address top = memory.word(RSP, -Long.BYTES, true);
+    Address top = memory.quadword(RSP, -Long.BYTES, true);
     e.addressInPage(RAX, block.page, next);
     block.access(STORE, true, RAX, top);
-    e.add(Emitter.STACK, -Long.BYTES);
+    e.moveStack(-Long.BYTES);
     if (isDirect) {
       jumpAndCheck(target, block.uncounted + 1, next);
     } else {

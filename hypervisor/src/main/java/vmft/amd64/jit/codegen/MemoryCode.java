@@ -22,6 +22,7 @@ import com.github.icedland.iced.x86.Instruction;
 import com.github.icedland.iced.x86.Mnemonic;
 import com.github.icedland.iced.x86.OpKind;
 import com.github.icedland.iced.x86.Register;
+import vmft.amd64.jit.codegen.LookedUp.Form;
 import vmft.amd64.jit.isa.Op;
 import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.Mmu;
@@ -39,8 +40,7 @@ final class MemoryCode {
   private final Emitter e;
   private final X86Assembler x;
 
-  /** What rsi has from an earlier instruction, as in {@link Exits#lookedUp}. */
-  int lookedUp;
+  private LookedUp lookedUp = LookedUp.NOTHING;
 
   MemoryCode(BlockWriter block) {
     this.block = block;
@@ -53,14 +53,14 @@ final class MemoryCode {
     Instruction i = op.instruction;
     return op.memory == Op.NONE
         || (!i.isIPRelativeMemoryOperand()
-                || isNear(i.getMemoryDisplacement64()) && !op.hasShortAddress())
+                || fitsDisplacement(i.getMemoryDisplacement64()) && !op.hasShortAddress())
             && !(op.addressesBit() && op.hasShortAddress());
   }
 
   /**
    * Whether a distance from an instruction stays a word if it is taken from the start of its page.
    */
-  static boolean isNear(long distance) {
+  static boolean fitsDisplacement(long distance) {
     return Math.abs(distance) < Integer.MAX_VALUE - 2 * Mmu.PAGE;
   }
 
@@ -94,11 +94,19 @@ final class MemoryCode {
     return distance > -limit && distance < limit;
   }
 
-  /** The code has changed a set of the guest's registers. -1 also stands for rsi. */
-  void changed(int guests) {
-    if ((guests >> (lookedUp & 15) & 1) != 0 || (guests >> RSP & 1) != 0) {
-      lookedUp = 0;
-    }
+  /** Returns what rsi holds at the present position. */
+  LookedUp lookedUp() {
+    return lookedUp;
+  }
+
+  /** Notes the registers that the last code has changed, which may outdate the lookup in rsi. */
+  void changed(Changed registers) {
+    lookedUp = lookedUp.after(registers);
+  }
+
+  /** Notes that rsi has changed, or that other code may jump to the present position. */
+  void forgetRsi() {
+    lookedUp = LookedUp.NOTHING;
   }
 
   /**
@@ -119,7 +127,9 @@ final class MemoryCode {
           i.getMemoryBase() == Register.NONE
               ? Emitter.NONE
               : e.valueOf(Emitter.number(i.getMemoryBase()), index == RAX ? RSI : RAX);
-      changed(base == RSI ? -1 : 0);
+      if (base == RSI) {
+        forgetRsi();
+      }
       e.scaled(LEA, isWide, target, base, index, i.getRawMemoryIndexScale(), (int) displacement);
     } else if (i.getMemoryBase() == Register.NONE) {
       e.constant(target, isWide ? displacement : displacement & 0xffff_ffffL);
@@ -150,7 +160,7 @@ final class MemoryCode {
     if (isBased(op)) {
       return inWindow(Emitter.number(i.getMemoryBase()), (int) displacement, op.namesHighByte);
     }
-    lookedUp = 0;
+    forgetRsi();
     boolean isAbsolute =
         i.getMemoryBase() == Register.NONE
             && i.getMemoryIndex() == Register.NONE
@@ -189,22 +199,22 @@ final class MemoryCode {
     if (guest == RSP && !lacksPrefix) {
       return new Address(Emitter.STACK, displacement);
     }
-    if (lookedUp != (Exits.POINTER | guest)) {
+    if (!lookedUp.is(Form.POINTER, guest)) {
       if (block.loop != null && block.loop.hasPointer(guest)) {
         x.memory(MOV, RSI, RBP, Context.POINTERS + Long.BYTES * guest);
       } else {
         int base = e.valueOf(guest, RAX);
-        if (lookedUp != (Exits.DELTA | guest)) {
+        if (!lookedUp.is(Form.DELTA, guest)) {
           e.lookUpForAccess(base);
         }
         if (base != RAX && !lacksPrefix) {
-          lookedUp = Exits.DELTA | guest;
+          lookedUp = new LookedUp(Form.DELTA, guest);
           return new Address(base, RSI, displacement);
         }
         e.addToDelta(base);
       }
     }
-    lookedUp = guest == RSP ? 0 : Exits.POINTER | guest;
+    lookedUp = guest == RSP ? LookedUp.NOTHING : new LookedUp(Form.POINTER, guest);
     return new Address(RSI, displacement);
   }
 
@@ -252,7 +262,7 @@ final class MemoryCode {
   }
 
   /** The host's address of the eight bytes at a distance from one of the guest's registers. */
-  Address word(int guest, int distance, boolean writes) {
+  Address quadword(int guest, int distance, boolean writes) {
     if (block.usesWindow) {
       return inWindow(guest, distance, false);
     }
@@ -262,7 +272,7 @@ final class MemoryCode {
   }
 
   /** Whether it is a store as kernels use them for page tables. */
-  static boolean storesWord(Op op) {
+  static boolean storesQuadword(Op op) {
     int code = op.instruction.getCode();
     return (code == Code.MOV_RM64_R64 || code == Code.MOV_RM64_IMM32)
         && op.memory == 0
@@ -270,10 +280,10 @@ final class MemoryCode {
   }
 
   /** Writes such a store for the TLB. After a miss, it tries {@link Stubs#storeToTable}. */
-  void storeWord(Op op) {
+  void storeQuadword(Op op) {
     block.mayExit();
     offset(op, RSI, true);
-    lookedUp = 0;
+    forgetRsi();
     e.findInTlb(Context.WRITE_TLB);
     x.immediate(CMP_I, RSI, Mmu.PAGE - Long.BYTES);
     int missed = x.jumpIf(ABOVE);
@@ -308,7 +318,7 @@ final class MemoryCode {
    */
   private void translate(int size, boolean writes, boolean isMasked) {
     int tlb = writes ? Context.WRITE_TLB : Context.READ_TLB;
-    lookedUp = 0;
+    forgetRsi();
     e.findInTlb(tlb);
     x.immediate(CMP_I, RSI, Mmu.PAGE - size);
     // A second access cannot start over: its walk may set bits in the entry that the first has
@@ -328,6 +338,6 @@ final class MemoryCode {
     } else {
       block.access(MOV, wide, RSI, operand(op, false));
     }
-    lookedUp = 0;
+    forgetRsi();
   }
 }

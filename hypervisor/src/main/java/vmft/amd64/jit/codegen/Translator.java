@@ -114,7 +114,7 @@ final class Translator {
   }
 
   /** The instruction at an offset if it has been translated, and a {@link Loop} can have it. */
-  Op inLoops(int offset) {
+  Op loopCandidate(int offset) {
     Op op = block.page.translated.get(offset) ? decoder.decode(block.page.physical + offset) : null;
     if (op == null
         || offset + op.length >= Mmu.PAGE
@@ -203,12 +203,9 @@ final class Translator {
    */
   boolean write(boolean saved) {
     int first = block.x.position();
-    block.flags = new Flags(block.e, model, saved);
-    memory.lookedUp = 0;
+    block.startBlock(start, new Flags(block.e, model, saved));
+    memory.forgetRsi();
     x87.forgetLoan();
-    block.e.forgetRax();
-    block.uncounted = 0;
-    block.offset = start;
     if (rest != null) {
       block.mayExit();
       jumps.compareWithPage(Mmu.PAGE, rest.number);
@@ -216,7 +213,7 @@ final class Translator {
     }
     int offset = start;
     for (int i = 0; i < ops.size(); i++) {
-      block.offset = offset;
+      block.startInstruction(offset);
       offset += ops.get(i).length;
       if (closesLoop(i)) {
         closeLoop(ops.get(i), ops.get(++i), offset);
@@ -262,8 +259,8 @@ final class Translator {
         },
         branch,
         Loop.target(branchOffset, branch));
-    block.offset = branchOffset;
-    memory.lookedUp = 0;
+    block.startInstruction(branchOffset);
+    memory.forgetRsi();
   }
 
   private void write(int index) {
@@ -273,7 +270,7 @@ final class Translator {
     if (isTranslated && JumpCode.handles(op, hasMode(Context.USER))) {
       jumps.write(op);
       x87.forgetLoan();
-      memory.changed(op.instruction.isJccShortOrNear() ? 0 : -1);
+      memory.changed(op.instruction.isJccShortOrNear() ? Changed.NOTHING : Changed.HOST_RSI);
       return;
     }
     int firstExit = block.exits.size();
@@ -294,12 +291,12 @@ final class Translator {
         block.interpret();
       }
       x87.forgetLoan();
-      memory.changed(isTranslated && BasicCode.isSimple(op) ? 0 : -1);
+      memory.changed(isTranslated && BasicCode.isSimple(op) ? Changed.NOTHING : Changed.HOST_RSI);
     }
     block.uncounted++;
     // Java has no way into a loop but its head, and restores neither rax nor a part of rsp.
     if (!endsBlock(op) && block.loop == null && block.stackDebt == 0 && !block.e.remembersRax()) {
-      block.exits.continueAt(firstExit, block.x.position(), block.uncounted, memory.lookedUp);
+      block.exits.continueAt(firstExit, block.x.position(), block.uncounted, memory.lookedUp());
     }
   }
 
@@ -324,8 +321,8 @@ final class Translator {
       block.flags.after(op);
       return;
     }
-    if (!block.usesWindow && !hasMode(Context.USER) && MemoryCode.storesWord(op)) {
-      memory.storeWord(op);
+    if (!block.usesWindow && !hasMode(Context.USER) && MemoryCode.storesQuadword(op)) {
+      memory.storeQuadword(op);
       x87.forgetLoan();
       return;
     }

@@ -62,7 +62,7 @@ final class VectorCode {
     } else {
       gather(op);
     }
-    memory.changed(-1);
+    memory.forgetRsi();
   }
 
   private void gather(Op op) {

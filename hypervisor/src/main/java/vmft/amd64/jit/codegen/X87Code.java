@@ -105,7 +105,7 @@ final class X87Code {
   private void require(X87Loan loan) {
     if (!checked.covers(loan)) {
       block.mayExit();
-      memory.changed(-1);
+      memory.forgetRsi();
       compareLoan(x, loan);
       block.exitIf(BELOW, Exit.X87, loan.ordinal());
       checked = loan;
@@ -122,7 +122,7 @@ final class X87Code {
     require(loan);
     block.mayExit();
     x.call(stub);
-    memory.changed(-1);
+    memory.forgetRsi();
   }
 
   private void compute(Op op, int live) {
@@ -137,7 +137,7 @@ final class X87Code {
     int modified = op.instruction.getRflagsModified() & ~op.instruction.getRflagsUndefined();
     if ((modified & CODES) != 0) {
       x.call(block.stubs.x87.keepCodes); // which leaves the flags alone
-      memory.changed(-1);
+      memory.forgetRsi();
     }
   }
 

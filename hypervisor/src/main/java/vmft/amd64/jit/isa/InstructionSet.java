@@ -161,7 +161,7 @@ public final class InstructionSet {
    * Instructions of those features that Java executes: their results differ between processors,
    * they could fault on the host, or they have addresses that are no plain operand.
    */
-  private static final BitSet EXCEPTIONS =
+  private static final BitSet EMULATED_IN_JAVA =
       setOf(
           RCPPS,
           RCPSS,
@@ -315,7 +315,7 @@ public final class InstructionSet {
       return Kind.NOTHING;
     }
     if (instruction.getEncoding() > EncodingKind.VEX
-        || EXCEPTIONS.get(mnemonic)
+        || EMULATED_IN_JAVA.get(mnemonic)
         || ODD_CODES.get(instruction.getCode())
         || mnemonic == MOV && movesSystemRegister(instruction.getCode())) {
       return Kind.INTERPRETED;
