@@ -89,7 +89,10 @@ final class AcpiDevices {
         card(pci.card));
   }
 
-  /** What Linux reads to name the card: a slot that it could eject, or an index with a label. */
+  /**
+   * Returns the description from which Linux names the network card: a slot that it could eject, or
+   * an index with a label.
+   */
   private static byte[] card(CardName card) {
     List<byte[]> parts = new ArrayList<>(List.of(name("_ADR", number(card.device() << 16))));
     card.slot().ifPresent(it -> parts.addAll(List.of(name("_SUN", number(it)), method("_EJ0", 1))));
@@ -160,7 +163,7 @@ final class AcpiDevices {
     return join(bytes(NAME), ascii(name), value);
   }
 
-  /** An operator, the length of what follows in two bytes, and the parts. */
+  /** Encodes an operator, then the length of the rest in two bytes, and then the parts. */
   private static byte[] sized(byte[] operator, byte[]... parts) {
     byte[] body = join(parts);
     int length = body.length + 2;

@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
 
 /** Describes the machine to its guest (ACPI specification 6.4, chapters 5, 6 and 20). */
 final class AcpiTables {
-  /** Of the first table, the root pointer. Kernels look for it there. */
+  /** The address of the first table, the root pointer. Kernels look for it there. */
   static final int ADDRESS = 0xe_0000;
 
   /** What the guest writes to the sleep port to power off: state 5, and the bit that enables it. */
@@ -40,7 +40,7 @@ final class AcpiTables {
     return part(tables.all, 0, end);
   }
 
-  /** Returns the table's address. */
+  /** Appends a table with its header and checksum, and returns its address. */
   private long add(String signature, int revision, byte[] body) {
     int start = all.position() + 15 & -16;
     all.position(start).put(ascii(signature)).putInt(HEADER_BYTES + body.length);

@@ -27,11 +27,11 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
   private final Devices devices;
   private final CmosClock rtc;
 
-  // Null for a board without PCI
+  // These are null for a board without PCI.
   private final PciBus pci;
   private final Handover handover;
 
-  /** What the reset that is under way starts; null for the guest's own image. */
+  /** The kernel that the pending reset starts, or null for the guest's own image. */
   private Handover.Kernel handedOver;
 
   Amd64Board(Parts parts, Amd64Engines engines) {
@@ -127,7 +127,7 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
     return AcpiTables.of(harts.number(), Optional.ofNullable(pci));
   }
 
-  /** The harts look at their APICs themselves. */
+  /** Does nothing, because the harts look at their APICs themselves. */
   @Override
   public void updateInterrupts() {}
 

@@ -9,7 +9,10 @@ public interface Amd64Bus extends Bus {
 
   void writePort(int port, int value);
 
-  /** A kernel leaves long mode for good, which Linux does to let the BIOS reboot the machine. */
+  /**
+   * Reports that a kernel has left long mode for good, which Linux does to let the BIOS reboot the
+   * machine.
+   */
   default void enterBios() {}
 
   /** The interrupt controller of a hart. */

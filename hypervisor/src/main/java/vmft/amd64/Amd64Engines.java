@@ -16,6 +16,8 @@ import vmft.machine.Board;
  */
 public interface Amd64Engines extends Board.Factory {
   /**
+   * Creates an engine with its harts and RAM.
+   *
    * @param ramBytes a multiple of the page size. RAM starts at address 0, and is full of zeros
    * @return an engine at count 0, which replays answers until {@link CpuEngine#answerLive}
    */

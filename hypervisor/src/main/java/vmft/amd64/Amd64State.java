@@ -89,7 +89,10 @@ public record Amd64State(long count, long[] words) implements CpuState {
     return physical(address, get(Reg.CR3), memory);
   }
 
-  /** The same for any page table. */
+  /**
+   * Translates an address by the page table at {@code cr3}, without changing it. Returns {@link
+   * #UNMAPPED} if there is no translation.
+   */
   public static long physical(long address, long cr3, GuestMemory memory) {
     long entry = cr3;
     for (int shift = PageEntry.ROOT_SHIFT;

@@ -19,7 +19,7 @@ public record Boot(
   /** Offset of the setup header, in a {@code bzImage} and in the boot parameters. */
   public static final int SETUP_HEADER = 0x1f1;
 
-  /** The most that the boot parameters hold of it. */
+  /** The most bytes of the setup header that the boot parameters can hold. */
   public static final int SETUP_HEADER_BYTES = 0x290 - SETUP_HEADER;
 
   /** Makes an image of the parts that a {@link Handover} has received. */

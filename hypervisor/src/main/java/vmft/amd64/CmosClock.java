@@ -27,7 +27,7 @@ final class CmosClock implements RealTimeClock {
   private static final int STATUS_C = 0xc;
   private static final int STATUS_D = 0xd;
 
-  /** In STATUS_B: the registers stand still, so that the guest can set them. */
+  /** The bit of STATUS_B that makes the registers stand still, so that the guest can set them. */
   private static final int SETTING = 0x80;
 
   private static final int HOURS_24 = 2;
@@ -47,6 +47,8 @@ final class CmosClock implements RealTimeClock {
   private long offset;
 
   /**
+   * Creates a clock in its reset state.
+   *
    * @param clock guest time in ticks of 100 ns; the engine records each reading
    */
   CmosClock(LongSupplier clock) {

@@ -28,7 +28,7 @@ final class Handover implements Device {
   private static final int WORDS = PAGE / Integer.BYTES;
   private static final int SIZES = 3;
 
-  /** Linux takes 2,047 bytes, and the board may add some. */
+  /** The longest command line in bytes. Linux takes 2,047, and the board may add some. */
   private static final int MAX_ARGUMENTS = 2000;
 
   /**

@@ -48,7 +48,10 @@ final class IoApic implements Device {
     };
   }
 
-  /** A pin that is triggered by its level sends again after each end of its interrupt. */
+  /**
+   * Sends the interrupt of a level-triggered pin whose line is high. It does so again after each
+   * end of that interrupt.
+   */
   private void sendIfHigh(int pin) {
     if ((lines >> pin & 1) != 0 && (entries[pin] & (LEVEL | MASKED | AWAITS_END)) == LEVEL) {
       entries[pin] |= AWAITS_END;

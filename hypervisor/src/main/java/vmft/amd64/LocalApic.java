@@ -12,12 +12,12 @@ import vmft.engine.GuestClock;
  * event.
  */
 public final class LocalApic {
-  /** The time stamp counter and the timer count nanoseconds. */
+  /** The cycles of the time stamp counter and of the timer in one tick. Both count nanoseconds. */
   public static final long CYCLES_PER_TICK = GuestClock.NANOS_PER_TICK;
 
   public static final int FIRST_MSR = 0x800;
 
-  /** In place of a vector. */
+  /** The value that stands for no vector. */
   public static final int NONE = -1;
 
   static final long ADDRESS = 0xfee0_0000L;
@@ -55,7 +55,10 @@ public final class LocalApic {
   private final int id;
   private final LocalApics all;
 
-  /** By register. The sets of vectors have 32 in each of eight registers. */
+  /**
+   * The registers, indexed by their distance from the first MSR. A set of vectors takes eight
+   * registers of 32 bits.
+   */
   private final int[] registers = new int[SELF_INTERRUPT];
 
   private int destination;
@@ -160,7 +163,9 @@ public final class LocalApic {
   }
 
   /**
-   * @param register distance from {@link #FIRST_MSR}
+   * Reads a register.
+   *
+   * @param register its distance from {@link #FIRST_MSR}
    * @return empty if it cannot be read
    */
   public OptionalLong read(int register) {
@@ -183,7 +188,7 @@ public final class LocalApic {
     return Integer.toUnsignedLong(registers[register]);
   }
 
-  /** Returns false if the register cannot be written. */
+  /** Writes a register. Returns false if it cannot be written. */
   public boolean write(int register, long value) {
     int word = (int) value;
     switch (register) {
@@ -234,6 +239,9 @@ public final class LocalApic {
   }
 
   /**
+   * Writes the MSR IA32_TSC_DEADLINE, which has an effect only in deadline mode (Intel SDM 3A,
+   * "TSC-Deadline Mode").
+   *
    * @param adjustment what the hart adds to its time stamp counter
    */
   public void setDeadlineCycles(long cycles, long adjustment) {
@@ -255,7 +263,7 @@ public final class LocalApic {
     return (registers[DIVIDER] >> 1 & 4 | registers[DIVIDER] & 3) + 1 & 7;
   }
 
-  /** In ticks. */
+  /** Returns the time in which the timer counts down, in ticks. */
   private long period() {
     return ((unsigned(INITIAL_COUNT) << dividerShift()) + CYCLES_PER_TICK - 1) / CYCLES_PER_TICK;
   }

@@ -14,18 +14,18 @@ public final class LocalApics implements Device {
   private static final int NMI = 4;
   private static final int LOGICAL = 1 << 11;
 
-  /** A destination: all harts. */
+  /** The destination that addresses all harts. */
   static final int EVERYONE = -1;
 
   /** What the APICs need of their board. */
   public interface Wires {
-    /** Guest time. The engine records each reading. */
+    /** Returns the guest's time. The engine records each reading. */
     long readClock();
 
-    /** A deadline has moved, or another hart may have become ready. */
+    /** Ends the run soon, because a deadline has moved or another hart may have become ready. */
     void askForStop();
 
-    /** A hart has ended an interrupt that was triggered by a level. */
+    /** Reports that a hart has ended a level-triggered interrupt. */
     void endLevelInterrupt(int vector);
   }
 
@@ -116,7 +116,7 @@ public final class LocalApics implements Device {
     }
   }
 
-  /** The APICs have no window. */
+  /** Returns 0, because the APICs have no registers in memory. */
   @Override
   public long read(int offset, int size) {
     return 0;

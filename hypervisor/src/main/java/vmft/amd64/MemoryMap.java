@@ -18,24 +18,27 @@ public enum MemoryMap implements Place {
   VIRTIO_5(0xfeb0_5000L, 21),
   VIRTIO_6(0xfeb0_6000L, 22),
   VIRTIO_7(0xfeb0_7000L, 23),
-  /** For guests without ACPI, and for their exit codes. */
+  /** The device that ends the machine, for guests without ACPI and for their exit codes. */
   FINISHER(0xfeb0_8000L, 0),
   MAILBOX(0xfeb0_9000L, 0),
   UART(0, 4),
   RTC(0, 0),
   IO_APIC(0xfec0_0000L, 0),
   LOCAL_APICS(0, 0),
-  // Only with PCI. The power button has no state.
+  // These exist only with PCI. The power button has no state.
   PCI_BUS(0, 0),
   HANDOVER(0, 0),
   POWER_BUTTON(0, 5);
 
-  /** Devices hide any RAM from here to {@link #HIGH_RAM}. */
+  /** The address from which devices hide any RAM, up to {@link #HIGH_RAM}. */
   public static final long DEVICES = VIRTIO_0.base;
 
   public static final long HIGH_RAM = 1L << 32;
 
-  /** The kernel, and all other parts of a guest, lie above what a PC's firmware would use. */
+  /**
+   * The lowest address for the kernel and all other parts of a guest. A PC's firmware would use the
+   * RAM below it.
+   */
   public static final long GUEST_START = 1 << 20;
 
   // I/O ports
@@ -57,6 +60,8 @@ public enum MemoryMap implements Place {
   private final int interrupt;
 
   /**
+   * Defines a device's place.
+   *
    * @param base 0 for a device that is reached through ports or MSRs
    */
   MemoryMap(long base, int interrupt) {

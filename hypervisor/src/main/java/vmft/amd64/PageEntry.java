@@ -12,7 +12,7 @@ public final class PageEntry {
 
   public static final int PHYSICAL_BITS = 40;
 
-  /** Logarithms of the bytes that an entry covers: in the root, and in the last table. */
+  /** The logarithm of the bytes that an entry of the root table covers. */
   public static final int ROOT_SHIFT = 39;
 
   public static final int PAGE_SHIFT = 12;
@@ -33,7 +33,7 @@ public final class PageEntry {
     return shift == PAGE_SHIFT || (entry & LARGE) != 0;
   }
 
-  /** What a leaf makes of an address. */
+  /** Returns the physical address to which a leaf maps a virtual one. */
   public static long physical(long leaf, int shift, long address) {
     return target(leaf) & -1L << shift | address & (1L << shift) - 1;
   }

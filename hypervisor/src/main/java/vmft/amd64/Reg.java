@@ -64,23 +64,26 @@ public enum Reg {
   DR6,
   DR7,
 
-  /** 1 if interrupts wait for the next instruction, as after {@code sti}. */
+  /**
+   * A pseudo-register that is 1 while interrupts wait for the next instruction, as after {@code
+   * sti}.
+   */
   SHADOW,
   /** The bits for DR6 of a debug trap that {@code mov ss} has delayed. */
   DELAYED_TRAP,
-  /** 1 from an NMI until the next {@code iret}. */
+  /** A pseudo-register that is 1 from an NMI until the next {@code iret}. */
   NMI_BLOCKED,
   MXCSR,
   /** The control word of x87. */
   FCW,
-  /** Its status word. */
+  /** The status word of x87. */
   FSW,
-  /** Its tags as {@code fxsave} has them: a bit for each register that is not empty. */
+  /** The tags of x87, as {@code fxsave} stores them: a bit for each register that is not empty. */
   FTW;
 
   private static final Reg[] ALL = values();
 
-  /** The register so many places after this one. */
+  /** Returns the register this many places after this one. */
   public Reg plus(int places) {
     return ALL[ordinal() + places];
   }

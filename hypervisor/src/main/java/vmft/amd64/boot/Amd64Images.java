@@ -19,7 +19,7 @@ import vmft.image.GuestImage.Segment;
 
 /** Turns the files of an amd64 guest into the initial content of RAM. */
 public final class Amd64Images {
-  /** So many bytes from the start of a kernel tell its architecture. */
+  /** The number of bytes from the start of a kernel that tell its architecture. */
   public static final int SAMPLE_BYTES = 1024;
 
   private Amd64Images() {}
@@ -30,6 +30,8 @@ public final class Amd64Images {
   }
 
   /**
+   * Reads a guest's files, and places them in RAM.
+   *
    * @param all the machine's RAM
    * @throws BadImageException if a file cannot be read, has the wrong format or does not fit
    */
@@ -106,7 +108,7 @@ public final class Amd64Images {
     return new AddressRange(MemoryMap.GUEST_START, end - MemoryMap.GUEST_START);
   }
 
-  /** The initial file system lies at the top of RAM. */
+  /** Returns the place of the initial file system, which is at the top of RAM. */
   private static AddressRange placeOf(String file, int bytes, long kernelEnd, long ramEnd)
       throws BadImageException {
     long address = ramEnd - bytes & -MemorySnapshot.PAGE_BYTES;

@@ -38,7 +38,10 @@ record BzImage(String name, ByteBuffer file) {
 
   private static final String WHOLE = "a whole kernel, found one that is cut off or damaged";
 
-  /** No kernel is larger, and a small file could unpack to any size. */
+  /**
+   * The limit for the unpacked size. No kernel is larger, and a small file could unpack to any
+   * size.
+   */
   private static final int MAX_BYTES = 512 << 20;
 
   BzImage {
@@ -86,12 +89,12 @@ record BzImage(String name, ByteBuffer file) {
     return ((file.get(SETUP_SECTORS) & 0xff) + 1) * SECTOR;
   }
 
-  /** Whether {@link #unpack} knows its method. */
+  /** Whether {@link #unpack} knows the payload's compression. */
   boolean canUnpack() {
     return payload().getInt(0) == ZSTD || payload().getShort(0) == GZIP;
   }
 
-  /** The kernel as one that unpacks itself. Only after {@link #check}. */
+  /** Returns an image in which the kernel unpacks itself. {@link #check} must have passed. */
   GuestImage withDecompressor() {
     ByteBuffer code = file.slice(setupBytes(), file.limit() - setupBytes());
     long address = file.getLong(ADDRESS);
@@ -110,7 +113,10 @@ record BzImage(String name, ByteBuffer file) {
     return header;
   }
 
-  /** Only after {@link #check}. The last word of the payload is the size of the ELF file. */
+  /**
+   * Unpacks the ELF file, whose size is in the last four bytes of the payload. {@link #check} must
+   * have passed.
+   */
   ByteBuffer unpack() throws BadImageException {
     ByteBuffer payload = payload();
     int size = payload.getInt(payload.limit() - Integer.BYTES);

@@ -33,17 +33,22 @@ import vmft.engine.jit.platform.NativeMemory;
 
 /** The {@link CpuEngine} of amd64 machines; see the package for an overview. */
 public final class Amd64Engine extends TranslatingEngine<Amd64State> {
-  /** The number changes whenever replicas of the old and the new engine could differ. */
+  /**
+   * The engine's version. It changes whenever replicas of the old and the new engine could differ.
+   */
   private static final int VERSION = 1;
 
-  /** A page has room for so many instructions. */
+  /** The most instructions between two places to stop. A page holds at most one for each byte. */
   private static final int LONGEST_BLOCK = Mmu.PAGE;
 
-  /** How soon a program gets windows, and then a loop code of its own. */
+  /**
+   * The thresholds at which an address space gets windows, and at which a loop gets code of its
+   * own.
+   */
   public enum Thresholds {
     NEVER(1, 1),
     USUAL(1024, 32),
-    /** For tests. Windows also stay, whatever they cost. */
+    /** Windows open at once and stay, whatever they cost. Tests use this. */
     AT_ONCE(0, 2);
 
     /** The slices that an address space runs before it gets windows; see {@link Payoff}. */
@@ -113,7 +118,9 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
       return new Tuning(codeBytes, slice, interprets, windows, host, all);
     }
 
-    /** Does not ask whether this host can run it; see {@link SelfTest}. */
+    /**
+     * Creates an engine without checking whether this host can run it. {@link SelfTest} does that.
+     */
     @Override
     public Amd64Engine create(long ramBytes, int harts, Amd64Bus bus) {
       NativeCall.bind();
@@ -301,7 +308,7 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
     }
   }
 
-  /** Returns null if the run continues. */
+  /** Returns why the run ends after a step of the executor, or null if it continues. */
   private StopReason decide(Outcome outcome, long limit) {
     if (outcome == Outcome.GOES_ON) {
       return null;
@@ -379,7 +386,10 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
     dropCaches();
   }
 
-  /** The guest can see no cache of translations or code. */
+  /**
+   * Forgets only the last read of a device, and starts a new slice. The caches of translations and
+   * code can stay, because the guest cannot see them.
+   */
   @Override
   public void dropCaches() {
     answers.forgetDeviceRead();

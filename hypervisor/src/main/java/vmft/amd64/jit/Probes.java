@@ -19,7 +19,10 @@ import vmft.amd64.jit.memory.Mmu;
 
 /** Runs the instructions of {@code probes.txt} from fixed states, and sums up their results. */
 final class Probes implements AutoCloseable {
-  /** Edges of integers and of floating-point numbers, NaNs with different payloads, and noise. */
+  /**
+   * The operands of the probes: edge cases of integers and floating-point numbers, NaNs with
+   * different payloads, and noise.
+   */
   private static final long[] OPERANDS = {
     0,
     1,
@@ -40,7 +43,10 @@ final class Probes implements AutoCloseable {
     0xc2b2_ae3d_27d4_eb4fL
   };
 
-  /** Signs and exponents of x87: zero and denormal, near 1, far from it, infinite and NaN. */
+  /**
+   * The signs and exponents of x87 operands: zero and denormal, near 1, far from it, infinite and
+   * NaN.
+   */
   private static final int[] EXPONENTS = {0x3fff, 0, 0xc001, 0x4080, 0x7fff, 0x3ffe, 0x3f00};
 
   private static final int ROUNDS = 3 * OPERANDS.length;
@@ -106,7 +112,10 @@ final class Probes implements AutoCloseable {
     return probes;
   }
 
-  /** The machine has no handlers, so an exception ends a run as the jump after the probe does. */
+  /**
+   * Runs a probe from each start, and returns a checksum of the results. The machine has no
+   * handlers, so an exception ends a run just as the jump after the probe does.
+   */
   String checksum(Probe probe) {
     byte[] code = HexFormat.of().parseHex(probe.bytes + JUMP_TO_ITSELF);
     engine.memory().write(CODE, code, 0, code.length);
@@ -150,7 +159,10 @@ final class Probes implements AutoCloseable {
         .with(Reg.FTW, 0x3f3f << top >> 8 & 0xff);
   }
 
-  /** Neighbouring registers get other pairs of operands in each round. */
+  /**
+   * Returns the state for one round, with all exceptions masked. Neighbouring registers get other
+   * pairs of operands in each round.
+   */
   private static Amd64State plainStart(int round) {
     long[] words = Amd64State.initial(0).words();
     Arrays.setAll(

@@ -17,18 +17,23 @@ import vmft.engine.jit.platform.X86Assembler;
  * vendors promise, each with a checksum of its results for fixed operands.
  */
 public final class SelfTest {
-  /** The host executes the guest's instructions, so it needs all of the model. */
+  /**
+   * The features that the host needs, as Linux names them. It executes the guest's instructions, so
+   * it needs all those of the model.
+   */
   private static final List<String> FEATURES =
       List.of(
           "abm adx aes avx avx2 bmi1 bmi2 cx16 f16c fma lahf_lm movbe pclmulqdq popcnt sse4_1 sse4_2 ssse3"
               .split(" "));
 
-  /** The result for this process, which is found when it is first needed. */
+  /** Holds the result for this process, which is computed on first use. */
   private static final class OfThisHost {
     static final Optional<String> OBSTACLE = missingFeature().or(() -> difference(HostModel.REAL));
   }
 
-  /** The same for windows, whose test installs the handler of SIGSEGV. */
+  /**
+   * Holds the result for windows. It is separate because that test installs the handler of SIGSEGV.
+   */
   private static final class InWindows {
     static final Optional<String> OBSTACLE =
         firstFailure(Tuning.USUAL.eager(), Starts.PAGE_ENDS)
@@ -37,17 +42,19 @@ public final class SelfTest {
 
   private SelfTest() {}
 
-  /** One line that says why this host cannot run amd64 machines; empty if it can. */
+  /** Returns one line that says why this host cannot run amd64 machines, or empty if it can. */
   public static Optional<String> obstacle() {
     return OfThisHost.OBSTACLE;
   }
 
-  /** The part of {@link #obstacle} that takes no time. */
+  /** Returns the part of {@link #obstacle} that needs no probes, and so takes no time. */
   public static Optional<String> missingFeature() {
     return missingFeature(X86Assembler.runsHere() ? TranslatingEngine.processorFlags() : "");
   }
 
   /**
+   * Returns one line that names the features that a processor lacks, or empty.
+   *
    * @param flags the features of the host's processor, separated by spaces
    */
   static Optional<String> missingFeature(String flags) {
@@ -63,7 +70,9 @@ public final class SelfTest {
                 .formatted(String.join(", ", missing)));
   }
 
-  /** Whether the host faults in windows as the engine expects. If not, the text names the cause. */
+  /**
+   * Returns why this host must not use windows, or empty if it faults there as the engine expects.
+   */
   public static Optional<String> obstacleToWindows() {
     return InWindows.OBSTACLE;
   }
@@ -73,7 +82,7 @@ public final class SelfTest {
         .map("its processor has other results for %s; please report its model"::formatted);
   }
 
-  /** Returns the name of the probe, and the checksum that it has given. */
+  /** Returns the name of the first probe that fails, with the checksum that it has given. */
   static Optional<String> firstFailure(Tuning tuning, Starts... groups) {
     try (Probes probes = new Probes(tuning)) {
       for (Probe probe : Probes.read(List.of(groups))) {

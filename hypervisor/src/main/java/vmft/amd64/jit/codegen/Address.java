@@ -3,7 +3,8 @@ package vmft.amd64.jit.codegen;
 import static vmft.engine.jit.platform.X86Assembler.RSI;
 
 /**
- * A memory operand of the host.
+ * A memory operand in generated code: the sum of a base, an optional index and a displacement. Both
+ * registers are the host's.
  *
  * @param index a register, or {@link Emitter#NONE}
  */

@@ -27,7 +27,10 @@ import vmft.amd64.jit.isa.Op;
 import vmft.amd64.jit.memory.Context;
 import vmft.engine.jit.platform.X86Assembler;
 
-/** The frequent instructions that the host cannot execute as they are, other than jumps. */
+/**
+ * Translates frequent instructions that the host cannot execute as they are: {@code lea}, pushes
+ * and pops, divisions and strings. {@link JumpCode} translates the jumps.
+ */
 final class BasicCode {
   private final BlockWriter block;
   private final MemoryCode memory;
@@ -43,7 +46,11 @@ final class BasicCode {
     this.x = block.x;
   }
 
-  /** Whether its code needs no exit but that of a window, and keeps {@link MemoryCode#lookedUp}. */
+  /**
+   * Whether the instruction is a plain {@code lea}, push or pop. With windows, its code has no exit
+   * except for a fault, and it keeps the {@link LookedUp} of rsi up to date. So a {@link Loop} may
+   * contain it.
+   */
   static boolean isSimple(Op op) {
     return switch (op.instruction.getCode()) {
       case Code.LEA_R32_M, Code.LEA_R64_M, Code.PUSH_R64, Code.POP_R64 -> true;
@@ -52,7 +59,10 @@ final class BasicCode {
   }
 
   /**
-   * @param pauses whether the instruction PAUSE lets another hart run
+   * Writes the code of an instruction, if this class or {@link SystemCode} has a translation for
+   * it.
+   *
+   * @param pauses whether {@code pause} lets another hart run, which only the interpreter can do
    * @return false if the interpreter has to execute the instruction
    */
   boolean write(Op op, boolean pauses) {
@@ -85,6 +95,10 @@ final class BasicCode {
     return true;
   }
 
+  /**
+   * Writes a call of the subroutine for a string instruction, and an exit to the interpreter in
+   * case that declines. Returns false if {@code stub} is 0, which means that no subroutine exists.
+   */
   private boolean repeat(int stub) {
     if (stub != 0) {
       block.mayExit();
@@ -94,7 +108,11 @@ final class BasicCode {
     return stub != 0;
   }
 
-  /** The guest's register if it has a home, else rax. */
+  /**
+   * Returns the host's register into which code loads a new value for a register of the guest: its
+   * home, or else rax. The stack pointer always gets rax, because {@link Emitter#storeGuest} may
+   * have to convert it.
+   */
   private int destination(int guest) {
     return guest == RSP || e.home(guest) == Emitter.NONE ? RAX : e.home(guest);
   }
@@ -106,6 +124,10 @@ final class BasicCode {
     memory.changed(Changed.guest(guest));
   }
 
+  /**
+   * Writes a push of a register or of a memory operand. The stack pointer moves last, because the
+   * store may still exit.
+   */
   private void push(Op op) {
     block.mayAccess();
     if (op.memory != Op.NONE) {
@@ -120,7 +142,10 @@ final class BasicCode {
   }
 
   /**
-   * @param load writes the code that sets rax
+   * Writes a push of a computed value.
+   *
+   * @param load writes the code that puts the value into rax. It runs after the address lookup,
+   *     which changes rax
    */
   private void pushRax(Runnable load) {
     Address top = memory.quadword(RSP, -Long.BYTES, true);
@@ -137,7 +162,10 @@ final class BasicCode {
     memory.changed(Changed.guest(guest));
   }
 
-  /** SBCL begins each function with this. An address with rsp would be that after the pop. */
+  /**
+   * Writes a pop into memory, with which the Lisp compiler SBCL begins each function. Returns false
+   * if the address uses rsp, because it would need the value after the pop (Intel SDM 2, "POP").
+   */
   private boolean popIntoMemory(Op op) {
     if (op.memory == Op.NONE
         || Register.getFullRegister(op.instruction.getMemoryBase()) == Register.RSP) {
@@ -157,6 +185,10 @@ final class BasicCode {
     return true;
   }
 
+  /**
+   * Writes the instruction {@code leave}: rsp becomes rbp plus 8, and rbp gets the value to which
+   * it pointed.
+   */
   private void leave() {
     block.mayAccess();
     block.access(MOV, true, RAX, memory.quadword(RBP, 0, false));
@@ -165,7 +197,10 @@ final class BasicCode {
     e.storeGuest(RSP, RSI);
   }
 
-  /** Whether it pushes or pops a register other than the stack pointer. */
+  /**
+   * Whether the instruction pushes or pops a register other than the stack pointer, as a function's
+   * prologue and epilogue do.
+   */
   static boolean savesOrRestores(Op op) {
     int code = op.instruction.getCode();
     return (code == Code.PUSH_R64 || code == Code.POP_R64)
@@ -173,9 +208,10 @@ final class BasicCode {
   }
 
   /**
-   * Writes such an instruction for a window.
+   * Writes one push or pop of a run, in code with windows. The access adds {@link
+   * BlockWriter#stackDebt} to the stack pointer, which itself moves only once for the whole run.
    *
-   * @param isLast whether it ends a run of them, so that the stack pointer has to follow
+   * @param isLast whether the instruction ends the run, so that the stack pointer moves now
    */
   void saveOrRestore(Op op, boolean isLast) {
     int guest = Emitter.number(op.instruction.getOp0Register());
@@ -198,7 +234,10 @@ final class BasicCode {
     }
   }
 
-  /** Whether it adds so little to rsp that a pointer into a window needs no new delta. */
+  /**
+   * Whether the instruction adds a small constant to rsp, or subtracts one. The stack pointer then
+   * stays within the guard of its window, and needs no new lookup.
+   */
   static boolean stepsStack(Op op) {
     Instruction i = op.instruction;
     return switch (i.getCode()) {
@@ -211,7 +250,10 @@ final class BasicCode {
   }
 
   /**
-   * @param setsFlags false if nothing can see them
+   * Writes an instruction that {@link #stepsStack}. The host's register holds a pointer into a
+   * window, so the flags are computed on a copy of the guest's real rsp.
+   *
+   * @param setsFlags false if nothing can see the flags
    */
   void stepStack(Op op, boolean setsFlags) {
     int value = (int) op.instruction.getImmediate(1);
@@ -222,7 +264,11 @@ final class BasicCode {
     e.moveStack(op.mnemonic == Mnemonic.ADD ? value : -value);
   }
 
-  /** The host must not raise #DE, so the interpreter gets each division that might. */
+  /**
+   * Writes a division of 32 or 64 bits. The host must never raise #DE, so the code exits to the
+   * interpreter if the divisor may be 0 or the quotient may not fit. A division leaves all status
+   * flags undefined (Intel SDM 2, "DIV" and "IDIV"), and this machine clears them.
+   */
   private void divide(Op op) {
     boolean wide = op.sizeOf(0) == Long.BYTES;
     block.mayExit();
@@ -233,7 +279,7 @@ final class BasicCode {
     } else {
       x.memory(LEA, wide, RAX, RSI, 1);
       x.immediate(CMP_I, wide, RAX, 1);
-      block.exitIf(BELOW_EQUAL, Exit.INTERPRET, 0); // by 0 or -1
+      block.exitIf(BELOW_EQUAL, Exit.INTERPRET, 0); // the divisor is 0 or -1
       e.loadGuest(RAX, RAX);
       x.shift(SAR, wide, RAX, wide ? 63 : 31);
       x.registers(CMP, wide, RAX, RDX);

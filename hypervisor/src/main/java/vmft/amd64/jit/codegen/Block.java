@@ -2,24 +2,34 @@ package vmft.amd64.jit.codegen;
 
 import vmft.amd64.jit.codegen.CodeCache.Entry;
 
-/** The code of one block, and the ways into it. */
+/**
+ * One translated block: the position of its code, its entries, and the guest's bytes from which it
+ * was made.
+ */
 final class Block {
-  /** By {@link Entry}: its position; 0 until it is needed. */
+  /** The position of each entry, indexed by {@link Entry}. It is 0 until that entry is needed. */
   final int[] entries = new int[Entry.values().length];
 
+  /** The offset of the block's first instruction in its page. */
   final int offset;
 
-  /** The position at which all entries meet. A jump may replace the code there. */
+  /**
+   * The position at which all entries meet. A jump replaces the code there when the block is
+   * dropped.
+   */
   final int start;
 
-  /** Whether it needs the flags that it starts with. If not, they may arrive in either place. */
+  /**
+   * Whether the flags at the block's start may be read. If not, it makes no difference whether they
+   * arrive saved or unsaved.
+   */
   final boolean needsFlags;
 
-  // How flags arrive at the start
+  // These say whether some code reaches the start with saved flags, and with unsaved flags.
   boolean getsSavedFlags;
   boolean getsUnsavedFlags;
 
-  // The bytes of the page on which the code depends
+  // The code depends on this range of offsets in the page. The end is exclusive.
   int from;
   int to;
 

@@ -10,7 +10,15 @@ import vmft.engine.jit.memory.FaultExits;
 import vmft.engine.jit.platform.X86Assembler;
 import vmft.log.Invariants;
 
-/** The state of the block that is being written, and its exits. */
+/**
+ * The state that all writers of one block share, and the code of the block's exits. The package
+ * defines the terms.
+ *
+ * <p>An exit in the middle of a block makes Java execute the present instruction again from its
+ * start. So the writers have to keep these rules, which this class asserts: an instruction calls
+ * {@link #mayExit} before any exit other than a fault in a window; the flags are saved at such an
+ * exit; and the instruction changes no general register of the guest before its last exit.
+ */
 final class BlockWriter {
   final Emitter e;
   final X86Assembler x;
@@ -18,34 +26,53 @@ final class BlockWriter {
   final Exits exits;
   private final FaultExits faultExits;
 
-  /** Writers of code that seldom runs, and so lies apart. One may add another. */
+  /**
+   * The pending writers of cold code, which seldom runs and therefore lies apart from the block.
+   * One writer may add another.
+   */
   private final Deque<Runnable> cold = new ArrayDeque<>();
 
+  /** The page that contains the block. */
   CodePage page;
+
+  /** Where the guest's status flags are at the present position. */
   Flags flags;
 
-  /** See {@link Blocks#avoided}. */
+  /**
+   * The offsets of the instructions that use the TLB although the page has windows; see {@link
+   * Blocks#avoided}.
+   */
   BitSet avoided;
 
-  /** To which the block belongs, or null. */
+  /** The loop that contains this block, or null. */
   Loop loop;
 
   /** Whether the present instruction reaches memory through a window. */
   boolean usesWindow;
 
-  /** Of the present instruction in its page. */
+  /** The present instruction's offset in its page. */
   int offset;
 
-  /** Instructions that have retired at this place, but that the code has not subtracted yet. */
+  /**
+   * The number of instructions that have retired at the present position, but that the code has not
+   * yet subtracted from {@link Emitter#LEFT}. It is negative after {@link #count} has subtracted
+   * some in advance.
+   */
   int uncounted;
 
-  /** Bytes that a run of pushes or pops has not added to the stack pointer yet. */
+  /**
+   * The bytes that a run of pushes or pops has not added to the stack pointer yet. It is 0 outside
+   * such a run.
+   */
   int stackDebt;
 
-  /** Whether the present instruction has looked into the TLB. */
+  /** Whether the present instruction has already looked up an address in the TLB. */
   boolean hasTranslated;
 
-  /** Where the present instruction starts over, with saved flags. */
+  /**
+   * The position at which the present instruction starts over after an exit. The flags are saved
+   * there.
+   */
   private int retry;
 
   /**
@@ -61,7 +88,7 @@ final class BlockWriter {
     this.exits = exits;
   }
 
-  /** The following blocks belong to this page. */
+  /** Chooses the page and the loop, which may be null, for the following blocks. */
   void begin(CodePage ofBlocks, BitSet avoidedThere, Loop around) {
     check(cold.isEmpty(), "the cold code to be written before the page or the loop changes");
     page = ofBlocks;
@@ -92,6 +119,10 @@ final class BlockWriter {
     }
   }
 
+  /**
+   * Adds a writer of cold code. It runs after the block has been written, so it must have copied
+   * whatever it needs of the present instruction's state.
+   */
   void later(Runnable writer) {
     cold.add(writer);
   }
@@ -102,13 +133,19 @@ final class BlockWriter {
     }
   }
 
-  /** Subtracts all instructions so far, and so many more. Leaves the flags alone. */
+  /**
+   * Writes code that subtracts the uncounted instructions, and {@code ahead} further ones that have
+   * not retired yet. It uses {@code lea}, so the flags stay as they are.
+   */
   void count(int ahead) {
     e.add(Emitter.LEFT, -(uncounted + ahead));
     uncounted = -ahead;
   }
 
-  /** Starts an instruction that may exit. It may change no register before its last exit. */
+  /**
+   * Prepares the present instruction for exits: saves the flags, and notes where the instruction
+   * starts over. The following code may change the host's flags.
+   */
   void mayExit() {
     check(stackDebt == 0, "an exact stack pointer where an instruction may start over");
     isReadyToExit = true;
@@ -118,7 +155,10 @@ final class BlockWriter {
     e.forgetRax();
   }
 
-  /** Starts an instruction that accesses memory. Windows need no saved flags. */
+  /**
+   * Prepares the present instruction for an access to memory. A lookup in the TLB changes the
+   * host's flags and may exit. A lookup for a window does neither, so it needs no preparation.
+   */
   void mayAccess() {
     if (!usesWindow) {
       mayExit();
@@ -126,9 +166,11 @@ final class BlockWriter {
   }
 
   /**
-   * Has to come right before each access to the guest's memory.
+   * Gives the next instruction of the host an exit for a fault, if it uses a window. This call has
+   * to come right before each access to the guest's memory.
    *
-   * @param lent the guest's registers that have lent their home to the instruction
+   * @param lent the set of the guest's registers that have lent their home to the instruction. The
+   *     exit reloads them
    */
   void mayFault(int lent) {
     if (usesWindow) {
@@ -136,21 +178,25 @@ final class BlockWriter {
     }
   }
 
-  /** Loads or stores a register. */
+  /**
+   * Writes a load or a store of a host's register in the guest's memory, with its exit for a fault.
+   */
   void access(int operation, boolean wide, int register, Address at) {
     mayFault(0);
     x.indexed(operation, wide, register, at.base(), at.index(), at.displacement());
   }
 
-  // The frequent kinds of cold code. They are no lambdas, which Java's quick compiler creates
-  // slowly.
+  // These records write the frequent kinds of cold code. They are not lambdas, because code from
+  // Java's quick compiler C1 creates lambdas slowly.
 
   private record FaultExit(
       BlockWriter block, int access, int exit, int lent, int stackDebt, Flags flags)
       implements Runnable {
     @Override
     public void run() {
-      block.x.bytes(0x48, 0xb8); // mov rax, which never runs. It keeps the two words from decoders
+      // FaultExits puts two 32-bit values before the exit. This opcode makes them the constant of a
+      // mov rax that never runs, so that the verifier can decode the code.
+      block.x.bytes(0x48, 0xb8);
       block.faultExits.add(block.x, access);
       block.e.moveHomes(MOV, lent);
       block.e.moveStack(stackDebt);
@@ -180,7 +226,13 @@ final class BlockWriter {
     }
   }
 
-  /** Lets a jump lead to an offset in the page, as soon as that has code. */
+  /**
+   * Directs a jump to an offset in the same page. Within a loop, {@link CodeCache} binds it when it
+   * translates the loop's next block. Any other jump leads to an exit at first, and Java links it
+   * when the guest takes it.
+   *
+   * @param saved whether the flags are saved at the jump
+   */
   void linkLater(int site, int target, boolean saved) {
     if (loop != null && loop.at(target) != null) {
       loop.links.add(new Loop.Link(site, target, saved));
@@ -189,7 +241,10 @@ final class BlockWriter {
     }
   }
 
-  /** Returns to Java, with these flags. */
+  /**
+   * Writes a return to Java through an existing exit. It first saves flags that are not exact, and
+   * undoes a loop's choice of registers.
+   */
   void leave(int exit, Flags atExit) {
     if (!atExit.areExact()) {
       atExit.save();
@@ -200,14 +255,14 @@ final class BlockWriter {
     e.exit(exit, atExit.areSaved() ? stubs.leave : stubs.leaveUnsaved);
   }
 
-  /** Returns to Java, which lets the jump at a site lead to an offset in a page. */
+  /** Writes a new exit at which Java links the jump at a site to an offset in a page. */
   void leaveToLink(CodePage in, int site, int target, boolean saved) {
     e.exit(
         exits.add(saved ? Exit.LINK : Exit.LINK_UNSAVED, in.number, target, 0, site, 0),
         saved ? stubs.leave : stubs.leaveUnsaved);
   }
 
-  /** Returns the number of a new exit at the present instruction. */
+  /** Records a new exit at the present instruction, and returns its number. It writes no code. */
   int exit(Exit kind, int detail) {
     check(!e.hasChangedGuest(), "an instruction to change no register before its last exit");
     if (kind == Exit.WINDOW) {
@@ -219,6 +274,9 @@ final class BlockWriter {
     return exits.add(kind, page.number, offset, uncounted, retry, detail);
   }
 
+  /**
+   * Writes a conditional jump to a new exit at the present instruction. The exit's code is cold.
+   */
   void exitIf(int condition, Exit kind, int detail) {
     int exit = exit(kind, detail);
     int site = x.jumpIf(condition);
@@ -229,7 +287,7 @@ final class BlockWriter {
     later(new BranchExit(e, site, exit, stub));
   }
 
-  /** Leaves the present instruction to the interpreter. */
+  /** Writes an unconditional exit, so that the interpreter executes the present instruction. */
   void interpret() {
     mayExit();
     e.exit(exit(Exit.INTERPRET, 0), stubs.leave);

@@ -14,24 +14,29 @@ final class Blocks {
   /** The offsets at which blocks start. */
   final BitSet starts = new BitSet();
 
-  /** The instructions that use the TLB, because windows have failed them. */
+  /** The offsets of the instructions that use the TLB, because they keep faulting in windows. */
   final BitSet avoided = new BitSet();
 
   /**
-   * Whether some code relies on bytes outside its own block, so that any change drops the page: in
-   * a loop, in an instruction across two pages, or for flags that nobody reads.
+   * Whether some code relies on bytes outside its own block, so that any change drops the whole
+   * page. The causes are a loop, an instruction across two pages, and jumps that pass inexact flags
+   * to a block that ignores them.
    */
   boolean isEntangled;
 
-  // The blocks, sorted by their key. An offset can have one for saved flags, and another one for
-  // unsaved flags. A map would give the collector of garbage three objects for each
+  // These arrays hold the blocks, sorted by key. An offset can have one block for saved flags and
+  // another for unsaved flags. A map would give the garbage collector three objects for each block.
   private char[] keys = new char[8];
   private Block[] byKey = new Block[keys.length];
   private int size;
 
-  /** By offset: the slices that have ended there, or the useless faults. */
+  /** How often a run has stopped at each offset, which shows the heads of hot loops. */
   private final Map<Integer, Integer> samples = new HashMap<>();
 
+  /**
+   * How often the instruction at each offset has faulted in a window although no page could be
+   * mapped for it.
+   */
   private final Map<Integer, Integer> faults = new HashMap<>();
 
   static int key(int offset, boolean saved) {
@@ -67,14 +72,14 @@ final class Blocks {
     return Arrays.stream(byKey, 0, size).filter(Objects::nonNull);
   }
 
-  /** Lets a block take the other kind of flags too, unless that has a block. */
+  /** Registers a block for the other kind of flags too, unless that kind has a block of its own. */
   void share(Block block, boolean saved) {
     if (get(block.offset, saved) == null) {
       add(block, saved);
     }
   }
 
-  /** The blocks that depend on any of these bytes. */
+  /** Returns the blocks that depend on any of these bytes. */
   List<Block> covering(int offset, int length) {
     return all()
         .filter(block -> block.from < offset + length && offset < block.to)
@@ -90,7 +95,7 @@ final class Blocks {
     }
   }
 
-  /** Makes the page's translated bytes and the starts fit the blocks that are left. */
+  /** Recomputes {@link #starts} and the page's translated bytes from the blocks that are left. */
   void update(CodePage page) {
     page.translated.clear();
     starts.clear();

@@ -24,22 +24,28 @@ import vmft.engine.jit.platform.NativeCall;
 import vmft.engine.jit.platform.NativeMemory;
 import vmft.engine.jit.platform.X86Assembler;
 
-/** All generated code: finds blocks, has missing ones translated, links them, and drops them. */
+/**
+ * The owner of all generated code. It finds blocks, has missing ones translated, links them, and
+ * drops them.
+ */
 public final class CodeCache implements Host, CodePages.Owner {
-  /**
-   * More than the code before a block or a loop needs, or that of one instruction for the
-   * interpreter.
-   */
+  /** An upper limit for the size of the code that enters a block or a loop. */
   private static final int SMALL_BYTES = 1024;
 
-  /** After so many useless faults in windows, an instruction uses the TLB. */
+  /** The number of useless faults in windows after which an instruction uses the TLB instead. */
   private static final int MAX_FAULTS = 4;
 
-  /** How code arrives at a block. */
+  /**
+   * The ways in which code can arrive at a block. They differ in where the flags are, and in
+   * whether the target is certain.
+   */
   public enum Entry {
     SAVED_FLAGS,
     UNSAVED_FLAGS,
-    /** From the jump cache: with saved flags, and a target in rsi that may be another. */
+    /**
+     * The jump cache has guessed this block. The flags are saved, and the entry compares the target
+     * in rsi with the block's address.
+     */
     UNCHECKED
   }
 
@@ -56,13 +62,19 @@ public final class CodeCache implements Host, CodePages.Owner {
   private final Contexts contexts;
   private final List<Cpu> harts;
 
-  /** By {@link CodePage#number}. */
+  /** The blocks of each page, indexed by {@link CodePage#number}. */
   private final Blocks[] pages = new Blocks[CodePages.MAX_PAGES];
 
-  /** The code of single instructions for the interpreter. */
+  /**
+   * The position of the code for each single instruction that the host has executed for the
+   * interpreter.
+   */
   private final Map<Instruction, Integer> steps = new HashMap<>();
 
-  /** Where new blocks go: the lane of the code that has run last. */
+  /**
+   * The lane of {@link CodeSpace} to which new blocks go. It follows the call depth of the code
+   * that ran last.
+   */
   private int lane;
 
   public CodeCache(
@@ -98,12 +110,15 @@ public final class CodeCache implements Host, CodePages.Owner {
     return code.address() + position;
   }
 
-  /** Whether the next instruction may not get its code. */
+  /**
+   * Whether there may be no room for another block. The caller then has to {@link #clear} the
+   * cache.
+   */
   public boolean isFull() {
     return space.isFull() || exits.isFull() || contexts.codePages.isFull();
   }
 
-  /** Drops all code. Has to come before the first use, too. */
+  /** Drops all code except the stubs. It also has to be called before the first use. */
   public void clear() {
     listener.clearing(code.bytes());
     space.clear();
@@ -141,7 +156,10 @@ public final class CodeCache implements Host, CodePages.Owner {
     return pages[page.number];
   }
 
-  /** The position of an entry to a block; 0 if there is no block. */
+  /**
+   * Returns the position of an entry to the block at an offset, or 0 if there is no such block. An
+   * entry that needs code of its own is written on first use.
+   */
   public int find(CodePage page, int offset, Entry entry) {
     Block block = blocksOf(page).get(offset, entry != Entry.UNSAVED_FLAGS);
     if (block == null) {
@@ -164,6 +182,7 @@ public final class CodeCache implements Host, CodePages.Owner {
     return block.entries[entry.ordinal()];
   }
 
+  /** Writes the code that turns an arrival into one with saved flags at the right address. */
   private void writeEntry(CodePage page, int offset, Entry entry) {
     if (entry == Entry.UNSAVED_FLAGS) {
       Flags.store(x);
@@ -172,7 +191,7 @@ public final class CodeCache implements Host, CodePages.Owner {
     }
   }
 
-  /** Returns the position of the code. */
+  /** Runs a writer in the area for cold code, and returns the position of what it has written. */
   private int writeApart(boolean usesWindows, Runnable action) {
     int[] range = new int[2];
     space.writeApart(
@@ -186,8 +205,8 @@ public final class CodeCache implements Host, CodePages.Owner {
   }
 
   /**
-   * Translates a block. Returns the position of the entry that it starts with. Code for the TLB
-   * saves flags all the time, so one version with saved flags is enough.
+   * Translates a block, and returns the position of the requested entry. Code for the TLB saves the
+   * flags at each access, so it gets only one version, which starts with saved flags.
    *
    * @param rest the page in which the first instruction continues, or null
    * @param site a jump that is to lead to that entry, or 0
@@ -217,6 +236,10 @@ public final class CodeCache implements Host, CodePages.Owner {
     return first;
   }
 
+  /**
+   * Ends the block that has just been written: writes its cold code, and shows both parts to the
+   * listener.
+   */
   private void finish(int first, int offset, boolean withOpenJump) {
     space.end(withOpenJump, contexts.current().addressOf(writer.page) + offset);
     int end = x.position();
@@ -225,8 +248,12 @@ public final class CodeCache implements Host, CodePages.Owner {
   }
 
   /**
-   * Returns the site of the jump to an exit whose target is to be translated. If that is a branch
-   * at the end of a lane, it swaps its target with the jump behind it, which new code can replace.
+   * Returns the site of the jump that leads to an exit, whose target is about to be translated.
+   *
+   * <p>A block that ends with a branch has a conditional jump and then an unconditional one, and
+   * only the latter can be replaced by new code. So if the guest takes the conditional jump at the
+   * end of a lane, this inverts its condition and swaps the two targets. The way that the guest
+   * takes first then needs no jump.
    */
   public int siteForNewCode(int exit) {
     int branch = exits.position(exit);
@@ -241,30 +268,39 @@ public final class CodeCache implements Host, CodePages.Owner {
     return jump;
   }
 
-  /** A slice has ended at an exit. Returns whether all code should be dropped for its layout. */
+  /**
+   * Notes that a slice has ended at an exit. Returns whether all code should be dropped and
+   * translated again, so that the code in use lies close together.
+   */
   public boolean needsRelayout(int exit) {
     return space.needsRelayout(exits.position(exit));
   }
 
-  /** Lets a jump lead to a position. */
+  /** Patches the jump at a site so that it leads to a position. */
   public void link(int site, int position) {
     patch(site, position - site - Integer.BYTES);
   }
 
-  /** The same for a jump to another page, which first checks that it is this one. */
+  /**
+   * Patches a jump to another page, and the check before it, which from now on expects this page at
+   * the target's address.
+   */
   public void linkFar(int site, CodePage page, int position) {
     patch(site - JumpCode.FIELD_TO_JUMP, Context.addressField(page.number));
     link(site, position);
   }
 
-  /** Code that has changed is slow to run, so this avoids a change. */
+  /**
+   * Writes 32 bits of code, unless they are there already. A store to code slows the host down even
+   * if it changes nothing.
+   */
   private void patch(int position, int word) {
     if (code.bytes().getInt(position) != word) {
       code.bytes().putInt(position, word);
     }
   }
 
-  /** Lets the block at a position continue in another one. */
+  /** Overwrites the five bytes at a position with a jump to a target. */
   public void redirect(int position, int target) {
     listener.redirecting(position);
     code.bytes().put(position, (byte) 0xe9);
@@ -287,7 +323,10 @@ public final class CodeCache implements Host, CodePages.Owner {
     return !page.translated.isEmpty();
   }
 
-  /** Whatever leads to these blocks has them translated again. */
+  /**
+   * Drops blocks of a page. The start of each becomes a jump to an exit, so that code which is
+   * linked to it has it translated again.
+   */
   private void drop(CodePage page, List<Block> outdated) {
     for (Block block : outdated) {
       blocksOf(page).remove(block);
@@ -299,11 +338,14 @@ public final class CodeCache implements Host, CodePages.Owner {
               () -> writer.leaveToLink(page, block.start + 1, block.offset, saved)));
     }
     x.flush();
-    clearCalls(); // returns lead into the middle of blocks
+    clearCalls(); // the host's return addresses lead into the middle of blocks
     contexts.outdateCode();
   }
 
-  /** An instruction has failed in a window, and filling that will not help. */
+  /**
+   * Notes that an instruction has faulted in a window, and that no page could be mapped for it.
+   * After {@link #MAX_FAULTS}, its blocks are dropped and their new code uses the TLB for it.
+   */
   public void onUselessFault(CodePage page, int offset) {
     Blocks blocks = blocksOf(page);
     if (blocks.countFault(offset) >= MAX_FAULTS) {
@@ -317,9 +359,10 @@ public final class CodeCache implements Host, CodePages.Owner {
   // Loops
 
   /**
-   * A run has stopped at a backward jump.
+   * Notes that a run has stopped at the target of a backward jump. If that happens often, the
+   * {@link Loop} there is translated again, and the old blocks at its head jump to the new code.
    *
-   * @param hotLoopStops how often that has to happen before the loop gets code of its own
+   * @param hotLoopStops the number of stops that makes a loop hot
    */
   public void sample(CodePage page, int head, int hotLoopStops) {
     Blocks blocks = blocksOf(page);
@@ -347,6 +390,7 @@ public final class CodeCache implements Host, CodePages.Owner {
     translate(loop);
   }
 
+  /** Translates the blocks of a loop, until each jump within it has a target. */
   private void translate(Loop loop) {
     Map<Integer, Integer> positions = new HashMap<>();
     while (!loop.links.isEmpty()) {
@@ -363,7 +407,7 @@ public final class CodeCache implements Host, CodePages.Owner {
       }
       boolean withOpenJump = translator.write(link.saved());
       if (!loop.links.isEmpty() && loop.links.peekLast().site() + Integer.BYTES == x.position()) {
-        loop.links.push(loop.links.removeLast()); // so that its target follows
+        loop.links.push(loop.links.removeLast()); // the last jump's target comes next
       }
       finish(first, link.target(), withOpenJump);
     }
@@ -385,7 +429,7 @@ public final class CodeCache implements Host, CodePages.Owner {
     return contexts.current().bytes;
   }
 
-  /** Lets the listener see the code that is left. */
+  /** Lets the listener check the remaining code before the engine closes. */
   public void showRest() {
     listener.clearing(code.bytes());
   }

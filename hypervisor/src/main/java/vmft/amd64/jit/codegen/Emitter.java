@@ -36,25 +36,30 @@ import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.JumpCache;
 import vmft.engine.jit.platform.X86Assembler;
 
-/** Writes instructions: the engine's own with the {@link X86Assembler}, the guest's with iced. */
+/**
+ * Writes the short sequences of host instructions that all translations use, and knows where each
+ * register of the guest lives. The {@link X86Assembler} encodes the engine's own instructions, and
+ * iced encodes the guest's.
+ */
 final class Emitter {
-  /** In place of a register. */
+  /** The value that stands for no register. */
   static final int NONE = -1;
 
-  /** The host's register for the instructions that are left. */
+  /** The host's register that counts the instructions which are left until the next stop. */
   static final int LEFT = R15;
 
   /**
-   * By the guest's register: the host's. Instructions imply rcx, rdx and rbx, so those keep their
-   * place.
+   * The home of each general register of the guest, indexed by its number. Instructions such as
+   * shifts, {@code mul} and {@code cmpxchg16b} imply rcx, rdx and rbx, so those three are their own
+   * homes.
    */
   private static final int[] HOMES = {
     R9, RCX, RDX, RBX, R10, R11, R8, RDI, NONE, NONE, NONE, NONE, R12, R13, R14, NONE
   };
 
   /**
-   * The host's register for the guest's stack pointer. Code with windows has it as a pointer into
-   * one.
+   * The host's register for the guest's stack pointer. In code with windows, it holds rsp plus its
+   * delta, which is a pointer into a window.
    */
   static final int STACK = HOMES[RSP];
 
@@ -64,10 +69,14 @@ final class Emitter {
   private final Encoder encoder;
   private int[] homes = HOMES;
 
-  /** For code with windows: the stub that turns {@link #STACK} into a pointer. Else 0. */
+  /**
+   * The position of {@link Stubs#translateStack} while code with windows is written, and otherwise
+   * 0.
+   */
   private int translateStack;
 
-  // The guest's register that rax has just been stored to, and the position after that
+  // These name the guest's register that code has last stored to its slot, and the position after
+  // that store if the value came from rax. A load at that very position can take it from rax.
   private int inRax;
   private int inRaxAt;
 
@@ -79,7 +88,11 @@ final class Emitter {
     encoder = new Encoder(64, x::put);
   }
 
-  /** The host's register for one of the guest's; {@link #NONE} if it lives in its {@link #slot}. */
+  /**
+   * Returns the host's register that holds a register of the guest, or {@link #NONE} if that lives
+   * in its {@link #slot}. A stack pointer that points into a window has no home either, because its
+   * value is not the guest's.
+   */
   int home(int guest) {
     return isPointer(guest) ? NONE : homes[guest];
   }
@@ -93,7 +106,9 @@ final class Emitter {
   }
 
   /**
-   * @param loop whose registers the following code has, or null
+   * Chooses the homes for the following code.
+   *
+   * @param loop the loop whose homes apply, or null for the usual ones
    * @param stub see {@link #translateStack}
    */
   void useRegisters(Loop loop, int stub) {
@@ -102,11 +117,15 @@ final class Emitter {
     forgetRax();
   }
 
+  /**
+   * Returns the field of the context, as a displacement from rbp, that holds a register of the
+   * guest while it has no home.
+   */
   static int slot(int guest) {
     return Context.REGISTERS + Long.BYTES * guest;
   }
 
-  /** The number of the general register that has this name in iced. */
+  /** Converts iced's name of a general register of any size to its number, 0 to 15. */
   static int number(int register) {
     return Register.getFullRegister(register) - Register.RAX;
   }
@@ -115,12 +134,12 @@ final class Emitter {
     encoder.encode(instruction, 0);
   }
 
-  /** Other code may lead to the present position. */
+  /** Forgets what rax holds, because other code may jump to the present position. */
   void forgetRax() {
     inRaxAt = 0;
   }
 
-  /** Whether the next instruction may find one of the guest's registers in rax. */
+  /** Whether rax holds a copy of one of the guest's registers at the present position. */
   boolean remembersRax() {
     return inRaxAt == x.position();
   }
@@ -133,7 +152,7 @@ final class Emitter {
     return hasChangedGuest;
   }
 
-  // These leave the flags alone
+  // The code of the following methods leaves the flags alone, unless a comment says otherwise.
 
   /** Adds a distance to the guest's stack pointer, without a new lookup of its region. */
   void moveStack(int distance) {
@@ -141,7 +160,7 @@ final class Emitter {
     add(STACK, distance);
   }
 
-  /** Sets a register to the low half of one of the guest's. */
+  /** Writes code that sets a host's register to the low 32 bits of a guest's register. */
   void loadLowHalf(int host, int guest) {
     if (homes[guest] == NONE && !(guest == inRax && remembersRax())) {
       x.memory(MOV, false, host, RBP, slot(guest));
@@ -150,6 +169,10 @@ final class Emitter {
     }
   }
 
+  /**
+   * Writes code that copies a guest's register to a host's register. That is no code at all if it
+   * is already there.
+   */
   void loadGuest(int host, int guest) {
     if (isPointer(guest)) {
       x.memory(MOV, host, RBP, Context.STACK_OFFSET);
@@ -163,7 +186,10 @@ final class Emitter {
     }
   }
 
-  /** Changes rsi if it sets the stack pointer. */
+  /**
+   * Writes code that copies a host's register to a guest's register. With windows, a new stack
+   * pointer needs a lookup, which changes rsi.
+   */
   void storeGuest(int guest, int host) {
     hasChangedGuest = true;
     if (isPointer(guest)) {
@@ -179,7 +205,8 @@ final class Emitter {
   }
 
   /**
-   * Stores the homes of a set of the guest's registers in their slots, or loads them from there.
+   * Writes code that stores the homes of a set of the guest's registers in their slots ({@code
+   * STORE}), or loads them from there ({@code MOV}).
    */
   void moveHomes(int operation, int guests) {
     for (int rest = guests; rest != 0; rest &= rest - 1) {
@@ -188,13 +215,20 @@ final class Emitter {
     }
   }
 
-  /** Returns a register with the guest's: its home, or else the temporary. */
+  /**
+   * Returns a host's register that holds the value of a guest's register. That is its home, or else
+   * {@code temporary}, which this loads.
+   */
   int valueOf(int guest, int temporary) {
     int host = home(guest) == NONE ? temporary : home(guest);
     loadGuest(host, guest);
     return host;
   }
 
+  /**
+   * Writes code that loads a constant. Unlike the assembler, it avoids {@code xor} for 0, which
+   * would change the flags.
+   */
   void constant(int register, long value) {
     if (value == 0) {
       x.bytes(0x40 | register >> 3, 0xb8 | register & 7, 0, 0, 0, 0);
@@ -203,6 +237,7 @@ final class Emitter {
     }
   }
 
+  /** Writes code that adds a constant to a register, with {@code lea}. */
   void add(int register, int distance) {
     if (distance != 0) {
       x.memory(LEA, register, register, distance);
@@ -210,9 +245,9 @@ final class Emitter {
   }
 
   /**
-   * As {@link X86Assembler#indexed}, with a scaled index.
+   * Encodes an instruction whose memory operand is {@code base + (index << shift) + displacement}.
    *
-   * @param base or {@link #NONE}
+   * @param base a register, or {@link #NONE}
    */
   void scaled(
       int op, boolean wide, int register, int base, int index, int shift, int displacement) {
@@ -236,15 +271,23 @@ final class Emitter {
   }
 
   /**
-   * Sets rsi to the delta for the guest's address in another register. An access has to follow, so
-   * that Java learns of an address that is not canonical.
+   * Writes code that sets rsi to the delta for the guest's address in a register. The shift takes
+   * its count from rbp, whose low bits are always 32, because {@code shrx} leaves the flags alone
+   * and has no constant form (Intel SDM 2, "SARX/SHLX/SHRX").
+   *
+   * <p>An access has to follow. An address that is not canonical reads a part of the table that
+   * costs the host a page table, and only the fault of the access tells Java to free that.
    */
   void lookUpForAccess(int address) {
     x.shiftBy(SHR, true, RSI, address, RBP);
     scaled(MOV, true, RSI, RBP, RSI, 3, Context.DELTAS);
   }
 
-  /** The same for any purpose. It reads only the first entries of the table. */
+  /**
+   * Writes code that sets rsi to the delta for the guest's address in a register, where no access
+   * need follow. It indexes the table with bits 32 to 47 only, so it takes one more instruction
+   * than {@link #lookUpForAccess}.
+   */
   void lookUp(int address) {
     x.bytes(0xc4, 0xe3 ^ (address & 8) << 2, 0xfb, 0xf0); // rorx rsi,address
     x.bytes(0xc0 | RSI << 3 | address & 7, Context.REGION_SHIFT);
@@ -252,13 +295,17 @@ final class Emitter {
     scaled(MOV, true, RSI, RBP, RSI, 3, Context.DELTAS);
   }
 
-  /** Turns the delta in rsi into a pointer. */
+  /**
+   * Writes code that adds the guest's address in a register to the delta in rsi. Then rsi is a
+   * pointer into a window.
+   */
   void addToDelta(int address) {
     x.scaledSum(RSI, RSI, address, 0);
   }
 
   /**
-   * Sets a field of the context to the pointer for the guest's address in a register. Changes rsi.
+   * Writes code that stores the pointer for the guest's address in a register in a field of the
+   * context. It changes rsi.
    */
   void storePointer(int field, int address) {
     lookUp(address);
@@ -266,13 +313,19 @@ final class Emitter {
     x.memory(STORE, RSI, RBP, field);
   }
 
-  /** Sets a register to the address that a code page has in the context, plus an offset. */
+  /**
+   * Writes code that sets a register to a code page's virtual address plus an offset. The address
+   * comes from the context, because several address spaces may share the code.
+   */
   void addressInPage(int register, CodePage page, long offset) {
     x.memory(MOV, register, RBP, Context.addressField(page.number));
     add(register, (int) offset);
   }
 
-  /** Returns to Java through a stub. The flags must have been saved. */
+  /**
+   * Writes a return to Java: it stores the exit's number in the context, and jumps to a stub that
+   * leaves.
+   */
   void exit(int number, int stub) {
     x.put(0xc7);
     x.address(0, RBP, Context.EXIT);
@@ -281,8 +334,9 @@ final class Emitter {
   }
 
   /**
-   * Sets rax to the offset of the TLB entry for the address in rsi, and subtracts the entry's page
-   * from rsi. Changes the flags.
+   * Writes the first half of a lookup in a TLB. It sets rax to the offset of the entry for the
+   * address in rsi, and subtracts the entry's page from rsi. So on a hit, rsi is the offset in the
+   * page. It changes the flags.
    */
   void findInTlb(int tlb) {
     x.bytes(0xc4, 0xe3, 0x7b, 0xf0, 0xc0 | RSI, PageEntry.PAGE_SHIFT - ENTRY_SHIFT); // rorx eax,esi
@@ -291,7 +345,10 @@ final class Emitter {
     x.indexed(SUB, true, RSI, RBP, RAX, tlb);
   }
 
-  /** Sets ZF if the address in a register is canonical. */
+  /**
+   * Writes code that sets ZF if the address in a register is canonical, which means that bits 47 to
+   * 63 are equal (Intel SDM 1, "Canonical Addressing").
+   */
   void compareWithCanonical(int address, int temporary) {
     x.move(temporary, address);
     x.shift(SHL, true, temporary, Short.SIZE);
@@ -299,26 +356,38 @@ final class Emitter {
     x.registers(CMP, temporary, address);
   }
 
-  /** Sets rax to the words from rbp to the target's entry in the jump cache. Changes the flags. */
+  /**
+   * Writes code that finds the jump cache's entry for the target in rsi. It sets rax to the entry's
+   * distance from rbp, in units of eight bytes, and changes the flags.
+   */
   void hashTarget() {
     hash(RSI, JumpCache.JUMP_BITS);
     x.memory(X86Assembler.ADD, RAX, RBP, Context.JUMP_CACHE);
   }
 
-  /** Sets rax to a hash of a register's low half. Changes the flags. */
+  /**
+   * Writes code that sets rax to a hash of a register's low 32 bits, as {@link JumpCache} computes
+   * it. It changes the flags.
+   */
   void hash(int register, int bits) {
     x.registers(0x69, false, RAX, register); // imul
     x.word(JumpCache.HASH);
     x.shift(SHR, false, RAX, Integer.SIZE - bits);
   }
 
-  /** Continues at the code for the target in rsi, or calls it. Changes the flags. */
+  /**
+   * Writes a jump or a call to the code that the jump cache has for the target in rsi. That code
+   * checks whether the guess was right. It changes the flags.
+   */
   void jumpToTarget(boolean calls) {
     hashTarget();
     scaled(0xff, false, calls ? 2 : 4, RBP, RAX, 3, JumpCache.JUMPS);
   }
 
-  /** Jumps to {@code miss} unless rsi is this place's address. Changes the flags. */
+  /**
+   * Writes code that jumps to {@code miss} unless rsi is the virtual address of this offset in this
+   * page. It changes rax and the flags.
+   */
   void checkTarget(CodePage page, int offset, int miss) {
     x.memory(LEA, RAX, RSI, -offset);
     x.memory(CMP, RAX, RBP, Context.addressField(page.number));

@@ -4,17 +4,20 @@ import vmft.amd64.jit.memory.X87Loan;
 
 /** The reasons for which generated code returns to Java. */
 public enum Exit {
-  /** The jump cache lacks the target in {@link Cpu#EXIT_ADDRESS}. */
+  /** The jump cache has no code for the target in {@link Cpu#EXIT_ADDRESS}. */
   LOOKUP,
 
-  /** No instructions are left at a return or an indirect jump to that address. */
+  /**
+   * No instructions are left at a return or an indirect jump. {@link Cpu#EXIT_ADDRESS} has the
+   * target.
+   */
   STOP,
 
-  /** No instructions are left at a backward jump within its page. */
+  /** No instructions are left at a backward jump within the page. */
   STOP_AT,
-  /** An access has failed in a window. */
+  /** An access to a window has faulted. */
   WINDOW,
-  /** The TLB lacks that address. */
+  /** The TLB lacks the address in {@link Cpu#EXIT_ADDRESS}, or the access leaves its page. */
   READ_MISS,
   WRITE_MISS,
 
@@ -26,21 +29,27 @@ public enum Exit {
   /** The instruction needs a larger {@link X87Loan}, whose ordinal is the exit's detail. */
   X87,
 
-  /** A jump in its page has no target yet; it arrives with saved flags. */
+  /** A jump within the page is not linked to its target yet. The flags are saved. */
   LINK,
 
-  /** The same with the flags in the host's. */
+  /**
+   * A jump within the page is not linked to its target yet. The flags are still in the host's
+   * flags.
+   */
   LINK_UNSAVED,
 
-  /** A call or backward jump within its page has no target yet, or no instructions are left. */
+  /** A call or a backward jump within the page is not linked yet, or no instructions are left. */
   LINK_BACK,
 
-  /** The same for one to another page, which may also be another one than it was linked to. */
+  /**
+   * A call or a jump to another page is not linked yet, or finds another page than it was linked
+   * to, or no instructions are left.
+   */
   LINK_FAR,
 
-  /** An instruction continues in another page than the one that it was translated with. */
+  /** An instruction across two pages continues in another page than when it was translated. */
   CROSSING;
 
-  /** {@code rdtscp} has one more. */
+  /** The length of {@code rdtsc} in bytes. {@code rdtscp} is one byte longer. */
   public static final int RDTSC_BYTES = 2;
 }

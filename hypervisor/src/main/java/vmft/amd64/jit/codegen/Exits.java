@@ -5,17 +5,19 @@ import vmft.amd64.jit.memory.CodePages;
 import vmft.engine.jit.platform.NativeMemory;
 
 /**
- * What Java has to know about each exit of generated code, by the exit's number. There are about as
- * many as translated instructions, so they are no objects.
+ * The table of what Java has to know about each exit of generated code, indexed by the exit's
+ * number. There are about as many exits as translated instructions, so each is a row of integers
+ * instead of an object.
  */
 public final class Exits {
-  // Exits of the stubs
+  // These are the numbers of the two exits that belong to the stubs.
   static final int LOOKUP = 0;
   static final int STOP = 1;
 
   private static final Exit[] KINDS = Exit.values();
 
-  // Fields
+  // These are the columns of a row. COUNTS holds uncounted and uncountedAtNext. The upper half of
+  // OFFSET holds the packed LookedUp if the exit has a NEXT.
   private static final int KIND_AND_PAGE = 0;
   private static final int OFFSET = 1;
   private static final int COUNTS = 2;
@@ -26,7 +28,9 @@ public final class Exits {
 
   private static final int MAX_EXITS = 1 << 22;
 
-  /** The fields of all exits. In the heap, they would be copied as they grow. */
+  /**
+   * The rows of all exits. They lie in native memory, because an array would be copied as it grows.
+   */
   private final NativeMemory memory = NativeMemory.huge(MAX_EXITS * FIELDS * Integer.BYTES);
 
   private final IntBuffer fields = memory.bytes().asIntBuffer();
@@ -47,7 +51,7 @@ public final class Exits {
     return size;
   }
 
-  /** Returns its number. */
+  /** Adds an exit, and returns its number. The accessors explain the parameters. */
   int add(Exit kind, int page, int offset, int uncounted, int position, int detail) {
     int at = size * FIELDS;
     fields.put(at + KIND_AND_PAGE, page << 8 | kind.ordinal());
@@ -60,9 +64,12 @@ public final class Exits {
   }
 
   /**
-   * Lets the exits from {@code first} on continue at the code of the following instruction.
+   * Records where the exits from {@code first} on can continue after the interpreter has executed
+   * their instruction.
    *
-   * @param lookedUp see {@link #lookedUp}
+   * @param position the code of the following instruction
+   * @param uncounted see {@link #uncountedAtNext}
+   * @param lookedUp what the code at that position expects in rsi
    */
   void continueAt(int first, int position, int uncounted, LookedUp lookedUp) {
     for (int at = first * FIELDS; at < size * FIELDS; at += FIELDS) {
@@ -76,12 +83,12 @@ public final class Exits {
     return KINDS[fields.get(exit * FIELDS + KIND_AND_PAGE) & 0xff];
   }
 
-  /** The {@link CodePage#number} of the code that has the exit. */
+  /** Returns the {@link CodePage#number} of the page whose code has the exit. */
   public int page(int exit) {
     return fields.get(exit * FIELDS + KIND_AND_PAGE) >> 8;
   }
 
-  /** Where the guest stands, from the start of that page. */
+  /** Returns the guest's rip at the exit, as a distance from the start of its {@link #page}. */
   public int offset(int exit) {
     int field = fields.get(exit * FIELDS + OFFSET);
     return next(exit) == 0 ? field : field & 0xffff;
@@ -92,35 +99,47 @@ public final class Exits {
     return LookedUp.unpack(next(exit) == 0 ? 0 : fields.get(exit * FIELDS + OFFSET) >> 16);
   }
 
-  /** Instructions that have retired, but that the code has not subtracted yet. May be negative. */
+  /**
+   * Returns the number of instructions that have retired at the exit, but that the code has not
+   * subtracted yet. It may be negative.
+   */
   public int uncounted(int exit) {
     return (short) fields.get(exit * FIELDS + COUNTS);
   }
 
-  /** The code that tries the instruction again, or the jump to link. */
+  /**
+   * Returns the position at which the exit's instruction starts over. For an exit that asks for a
+   * link, it is the site of the jump.
+   */
   public int position(int exit) {
     return fields.get(exit * FIELDS + POSITION);
   }
 
-  /** Another jump leads to the exit from now on. */
+  /** Records that the jump at another site now leads to the exit. */
   void move(int exit, int site) {
     fields.put(exit * FIELDS + POSITION, site);
   }
 
   /**
-   * The size of an access or of a reading of the clock, or the number of the page in which an
+   * Returns a number whose meaning depends on the exit's kind: the size of an access, the length of
+   * a reading of the clock, the ordinal of a loan, or the number of the page in which an
    * instruction continues.
    */
   public int detail(int exit) {
     return fields.get(exit * FIELDS + DETAIL);
   }
 
-  /** The code of the following instruction; 0 if there is none. */
+  /**
+   * Returns the position of the following instruction's code, or 0 if Java must not enter there.
+   */
   public int next(int exit) {
     return fields.get(exit * FIELDS + NEXT);
   }
 
-  /** As {@link #uncounted}, at {@link #next}. */
+  /**
+   * Returns the number of instructions that the code at {@link #next} takes to be {@link
+   * #uncounted}.
+   */
   public int uncountedAtNext(int exit) {
     return fields.get(exit * FIELDS + COUNTS) >> 16;
   }

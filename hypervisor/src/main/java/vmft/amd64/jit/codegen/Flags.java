@@ -14,9 +14,13 @@ import vmft.amd64.jit.memory.Context;
 import vmft.engine.jit.platform.X86Assembler;
 
 /**
- * Where the guest's status flags are at the present place in generated code: in the host's, saved
- * in the context, or both. Saved flags are exact, and each exit has them saved. The host's may hold
- * anything where an instruction has left a flag undefined, so saving clears those.
+ * Tracks where the guest's six status flags are at the present position of generated code: in the
+ * host's flags, saved in the context, or both.
+ *
+ * <p>Many instructions leave some flags undefined (Intel SDM 1, "EFLAGS Cross-Reference"), and
+ * processors differ in their values. This machine defines them as 0. So the host's flags may be
+ * wrong in the bits that are {@link #undefined}, and saving clears those. Saved flags are always
+ * exact, and Java sees only saved flags.
  *
  * <p>Saving and restoring change rax.
  */
@@ -24,22 +28,33 @@ final class Flags {
   private static final int COUNTS = 64;
   private static final int SIZES = 4;
 
-  /** In place of a table. */
+  /** The value of {@link #table} when there is none. */
   private static final int NONE = 0;
 
   private final Emitter e;
   private final X86Assembler x;
   private final HostModel model;
 
+  /** Whether the host's flags hold the guest's, apart from the undefined ones. */
   private boolean inHost;
+
+  /** Whether the context holds the guest's flags. */
   private boolean saved;
+
+  /** The bits of RFLAGS that may be wrong in the host's flags, and that are 0 for the guest. */
   private int undefined;
 
-  /** After a shift by cl: the table that has the undefined flags for its count. */
+  /**
+   * After a shift by cl, the field of the table that has the undefined flags for each count. The
+   * count is known only at run time.
+   */
   private int table = NONE;
 
   /**
-   * @param saved false to start with exact flags in the host's
+   * Starts to track the flags of a block.
+   *
+   * @param saved true if they arrive in the context; false if they arrive, exact, in the host's
+   *     flags
    */
   Flags(Emitter e, HostModel model, boolean saved) {
     this.saved = saved;
@@ -49,7 +64,7 @@ final class Flags {
     this.model = model;
   }
 
-  /** For the code at the other end of a branch. */
+  /** Returns a copy of this state, for the code at the other end of a branch. */
   Flags copy() {
     Flags copy = new Flags(e, model, saved);
     copy.inHost = inHost;
@@ -58,7 +73,10 @@ final class Flags {
     return copy;
   }
 
-  /** Writes the undefined flags of each shift, size and count, in the two bytes of saved flags. */
+  /**
+   * Fills a context's tables of the flags that a shift leaves undefined, for each kind, size and
+   * count. An entry has the layout of saved flags.
+   */
   static void fillTables(Context context) {
     for (Shift shift : Shift.values()) {
       for (int size = 1; size <= Long.BYTES; size *= 2) {
@@ -75,6 +93,10 @@ final class Flags {
         + (shift.ordinal() * SIZES + Integer.numberOfTrailingZeros(size)) * COUNTS * 2;
   }
 
+  /**
+   * Converts bits of RFLAGS to the layout of saved flags: the byte of {@code lahf}, and then a byte
+   * with OF.
+   */
   private static int asSaved(int flags) {
     return flags & 0xff | ((flags & Bits.OF) != 0 ? 0x100 : 0);
   }
@@ -83,28 +105,38 @@ final class Flags {
     return saved;
   }
 
-  /** Whether a block can start with the flags as they are. */
+  /**
+   * Whether the flags are right in all bits, wherever they are. Only then can any block start with
+   * them.
+   */
   boolean areExact() {
     return saved || undefined == 0 && table == NONE;
   }
 
-  /** Copies the host's flags to the context, without clearing any. */
+  /**
+   * Writes code that copies the host's flags to the context, without clearing any. {@code lahf}
+   * copies all status flags except OF (Intel SDM 2, "LAHF").
+   */
   static void store(X86Assembler x) {
     x.bytes(0x0f, 0x90, 0x45, Context.OVERFLOW); // seto [rbp+OVERFLOW]
     x.bytes(0x9f, 0x88, 0x65, Context.FLAGS); // lahf; mov [rbp+FLAGS],ah
   }
 
-  /** Copies ah, as {@code lahf} has set it, to the context, and clears OF there. */
+  /** Writes code that saves the flags that {@code lahf} has left in ah, with OF as 0. */
   static void storeWithoutOverflow(X86Assembler x) {
     x.bytes(0x88, 0x65, Context.FLAGS, 0xc6, 0x45, Context.OVERFLOW, 0);
   }
 
-  /** The inverse of {@link #store}. */
+  /** Writes code that copies the saved flags to the host's flags. */
   static void load(X86Assembler x) {
     x.bytes(0x80, 0x7d, Context.OVERFLOW, 0x81); // cmp byte [rbp+OVERFLOW],-127 overflows for 1
     x.bytes(0x8a, 0x65, Context.FLAGS, 0x9e); // mov ah,[rbp+FLAGS]; sahf
   }
 
+  /**
+   * Writes code that saves the flags and clears the undefined ones, unless they are saved already.
+   * The clearing destroys the host's flags.
+   */
   void save() {
     if (!saved) {
       store(x);
@@ -117,7 +149,12 @@ final class Flags {
     }
   }
 
-  /** Clears saved flags with {@code AND_I}, or inverts them with {@code XOR_I}. */
+  /**
+   * Writes code that clears saved flags ({@code AND_I}) or inverts them ({@code XOR_I}).
+   *
+   * @param flags the bits of RFLAGS to change
+   * @param byCount the table with further bits for the last shift's count, or {@link #NONE}
+   */
   private void change(int operation, int flags, int byCount) {
     int inverse = operation == AND_I ? -1 : 0;
     for (int i = 0; i < 2; i++) {
@@ -136,22 +173,25 @@ final class Flags {
           Context.FLAGS,
           operation << 3,
           0x65,
-          Context.OVERFLOW); // with al, ah
+          Context.OVERFLOW); // the operation with al and ah
     }
   }
 
-  /** Has to precede code of the engine that changes the host's flags. */
+  /**
+   * Saves the flags and gives up the host's copy. It has to precede code of the engine that changes
+   * the host's flags.
+   */
   void clobber() {
     save();
     inHost = false;
   }
 
-  /** All flags are 0 from here on. They must have been saved. */
+  /** Writes code that sets all saved flags to 0. It needs a {@link #clobber} before it. */
   void clear() {
     x.bytes(0xc6, 0x45, Context.FLAGS, Bits.ALWAYS_SET, 0xc6, 0x45, Context.OVERFLOW, 0);
   }
 
-  /** Gives the host exact values of some flags. */
+  /** Writes code that makes these flags exact in the host's flags, unless they are already. */
   void require(int flags) {
     if (flags != 0 && (table != NONE || (undefined & flags) != 0)) {
       save();
@@ -163,9 +203,12 @@ final class Flags {
   }
 
   /**
-   * Has to precede an instruction of the guest.
+   * Prepares the host's flags for an instruction of the guest. They must hold the flags that it
+   * reads. If it writes only some flags, they must also hold the live ones that it keeps, because
+   * all are saved together later. A shift by cl may keep all, because a count of 0 changes no flag
+   * (Intel SDM 2, "SAL/SAR/SHL/SHR").
    *
-   * @param live the flags that may be seen after it
+   * @param live the flags that may be seen after the instruction
    */
   void before(Op op, int live) {
     if (op.shiftsByCl()) {
@@ -177,6 +220,11 @@ final class Flags {
     require(op.flagsRead() | (inHost && table == NONE ? 0 : kept));
   }
 
+  /**
+   * Notes which flags an instruction of the guest has just written, and which of them are
+   * undefined. For a {@link HostModel} of tests, it also writes code that inverts the undefined
+   * ones.
+   */
   void after(Op op) {
     if (op.flagsWritten() == 0 && !op.shiftsByCl()) {
       return;

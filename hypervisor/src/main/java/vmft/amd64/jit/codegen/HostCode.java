@@ -21,22 +21,32 @@ import vmft.amd64.jit.isa.InstructionSet.Kind;
 import vmft.amd64.jit.isa.Op;
 
 /**
- * Encodes an instruction of the guest anew. It gets the host's registers for the guest's, and one
- * fixed memory operand. All prefixes go that the instruction does not consist of, also {@code
- * lock}: only one thread runs the guest.
+ * Encodes an instruction of the guest anew, so that the host can execute it. The new instruction
+ * names the host's registers instead of the guest's, and the memory operand that {@link MemoryCode}
+ * has checked. It loses all optional prefixes, even {@code lock}, because only one thread runs the
+ * guest.
  */
 final class HostCode {
-  /** The host's registers that an instruction may borrow. It names at most three, and a base. */
+  /**
+   * The host's registers that an instruction may borrow. Four are enough, because it names at most
+   * three registers and a base.
+   */
   private static final int[] LENDERS = {R14, R13, R12, RDI};
 
   private final BlockWriter block;
   private final Emitter e;
 
-  // Of the present instruction; sets of the guest's registers
+  // These are sets of the guest's registers, with a bit for each number: those that the present
+  // instruction names, needs the old value of, writes, and borrows the home of.
   private int named;
   private int needed;
   private int written;
   private int lent;
+
+  /**
+   * The host's register that stands for each named register of the guest in the present
+   * instruction.
+   */
   private final int[] hosts = new int[16];
 
   private boolean usesRax;
@@ -47,7 +57,10 @@ final class HostCode {
     this.e = block.e;
   }
 
-  /** The instruction as it is encoded, but with the guest's registers. */
+  /**
+   * Returns a copy of the instruction without optional prefixes, and with this memory operand. Its
+   * register operands are still the guest's.
+   */
   static Instruction plain(Op op, Address address) {
     Instruction plain = op.instruction.copy();
     plain.setLockPrefix(false);
@@ -69,6 +82,10 @@ final class HostCode {
     return plain;
   }
 
+  /**
+   * Replaces a form of {@code mov} that takes only an absolute address by the form that takes any
+   * memory operand.
+   */
   private static int withAnyAddress(int code) {
     return switch (code) {
       case Code.MOV_AL_MOFFS8 -> Code.MOV_R8_RM8;
@@ -92,7 +109,10 @@ final class HostCode {
     return register >= Register.AH && register <= Register.BH;
   }
 
-  /** Whether it may have a short encoding, which can name only the accumulator. */
+  /**
+   * Whether the instruction may have a short encoding that can name only the accumulator. The
+   * guest's rax then has to be in the host's rax.
+   */
   private static boolean needsAccumulator(Op op) {
     return switch (op.mnemonic) {
       case Mnemonic.ADC,
@@ -117,13 +137,14 @@ final class HostCode {
   }
 
   /**
-   * Writes the instruction. Only its own effects reach the flags.
+   * Writes the instruction, between code that loads the registers that have no suitable home and
+   * code that stores them back. Only the instruction itself changes the flags.
    *
-   * @param address of its memory operand
-   * @return the guest's registers that may have changed, as {@link MemoryCode#changed} takes them
+   * @param address the checked address of its memory operand, if it has one
+   * @return the registers that may have changed
    */
   Changed write(Op op, Address address) {
-    if (op.addressesBit()) { // with the bit's number in rax, from MemoryCode
+    if (op.addressesBit()) { // MemoryCode has put the bit's number into rax
       Instruction plain = plain(op, address);
       plain.setOp1Register(name(RAX, op.size));
       e.encode(plain);
@@ -161,15 +182,15 @@ final class HostCode {
       e.storeGuest(RSP, hosts[RSP]);
     }
     e.moveHomes(MOV, lent);
-    // Comparisons of strings set ecx.
+    // The comparisons of strings of SSE4.2 set ecx without naming it.
     return usesRsi || op.impliesRax()
         ? Changed.HOST_RSI
         : new Changed(written | lent | (op.kind == Kind.VECTOR ? 1 << RCX : 0), false);
   }
 
   /**
-   * Writes the usual moves, which are every third instruction, without iced. Returns false for
-   * others.
+   * Writes a {@code mov} of 32 or 64 bits without iced's slow encoder, because every third
+   * instruction is one. Returns false, with nothing written, for other forms.
    */
   private boolean writeMove(Op op, Address address) {
     Instruction i = op.instruction;
@@ -203,7 +224,14 @@ final class HostCode {
     return Integer.numberOfTrailingZeros(set);
   }
 
-  /** Chooses the host's register for each of the guest's that the instruction uses. */
+  /**
+   * Chooses a host's register for each general register that the instruction uses, and fills the
+   * sets above. A register stays in its home if the encoding allows. The others get rax, then rsi
+   * unless that holds the address, and then borrowed homes. An instruction that names one of ah to
+   * bh cannot name r8 and above (Intel SDM 1, "General-Purpose Registers in 64-Bit Mode").
+   *
+   * @param base the host's base register of the memory operand, which must not be borrowed
+   */
   private void assign(Op op, int base) {
     Instruction i = op.instruction;
     named = op.impliesRax() ? 1 << RAX : 0;
@@ -240,6 +268,10 @@ final class HostCode {
     }
   }
 
+  /**
+   * Returns the home of a register that the instruction does not use, and adds that register to
+   * {@link #lent}.
+   */
   private int borrow(int base) {
     for (int host : LENDERS) {
       for (int guest = 0; guest < hosts.length && host != base; guest++) {
@@ -252,7 +284,7 @@ final class HostCode {
     throw new IllegalStateException("engine: an instruction has too many registers");
   }
 
-  /** The name in iced of the low bytes of a host's register. */
+  /** Returns iced's name for the low {@code size} bytes of a host's register. */
   static int name(int host, int size) {
     return host
         + switch (size) {

@@ -2,7 +2,9 @@ package vmft.amd64.jit.codegen;
 
 import vmft.amd64.jit.isa.Op;
 
-/** How generated code treats the host's processor. All but the first are for tests. */
+/**
+ * The processor that generated code behaves as. All but {@link #REAL} plant differences for tests.
+ */
 public enum HostModel {
   REAL,
 
@@ -15,7 +17,7 @@ public enum HostModel {
   /** Clears C1 after {@code fcomi}, as Intel's manual says and no processor that we know does. */
   FAULTY_X87;
 
-  /** The flags to invert after an instruction, unless it {@link Op#shiftsByCl}. */
+  /** Returns the flags that this model inverts after an instruction other than a shift by cl. */
   int inverted(Op op) {
     return switch (this) {
       case REAL, FAULTY_X87 -> 0;

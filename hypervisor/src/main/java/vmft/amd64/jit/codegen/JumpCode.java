@@ -25,11 +25,16 @@ import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.platform.X86Assembler;
 
 /**
- * Jumps, calls and returns. Wherever a run may stop, the code subtracts its instructions and leaves
- * if none are left. A guest's call is a call of the host, so that the host predicts its return.
+ * Translates jumps, calls and returns. Wherever a run may stop, the code subtracts its instructions
+ * and exits if none are left. A call of the guest is also a call of the host, so that the host
+ * predicts the return.
  */
 final class JumpCode {
-  /** From the field that a link to another page compares, to the distance of its jump. */
+  /**
+   * The distance in bytes from the displacement that names the expected page, in a link to another
+   * page, to the site of the link's jump. It spans that displacement, a conditional jump and an
+   * opcode.
+   */
   static final int FIELD_TO_JUMP = 4 + 6 + 1;
 
   private static final int NO_CALL = 0;
@@ -61,11 +66,18 @@ final class JumpCode {
         || op.mnemonic == (isUser ? Mnemonic.SYSCALL : Mnemonic.SYSRETQ);
   }
 
-  /** Whether a jump from an offset in a page is no place to stop. */
+  /**
+   * Whether a jump leads further on in the same page. A run cannot stop at such a jump, so its code
+   * need not test the count.
+   */
   static boolean leadsForward(int from, long target) {
     return target > from && target < Mmu.PAGE;
   }
 
+  /**
+   * Writes a jump, a call, a return, {@code syscall} or {@code sysret}. A return is the host's
+   * {@code ret}, with the guest's return address in rsi.
+   */
   void write(Op op) {
     Instruction i = op.instruction;
     int target = (int) (block.offset + i.getNearBranch64());
@@ -99,6 +111,10 @@ final class JumpCode {
     }
   }
 
+  /**
+   * Writes {@code syscall} or {@code sysret}. One stub checks whether generated code can execute
+   * the instruction, and another one does so.
+   */
   private void changeMode(Op op) {
     SystemCallStubs stubs = block.stubs.systemCalls;
     boolean calls = op.mnemonic == Mnemonic.SYSCALL;
@@ -110,11 +126,18 @@ final class JumpCode {
     x.jump(calls ? stubs.calls : stubs.returns);
   }
 
+  /**
+   * Writes code that subtracts from the instructions that are left. Unlike {@link
+   * BlockWriter#count}, it sets the host's flags for a test of the result.
+   */
   private void subtract(int instructions) {
     x.immediate(SUB_I, Emitter.LEFT, instructions);
   }
 
-  /** Continues at an offset from the start of the page, after the present instruction. */
+  /**
+   * Writes an unconditional jump to a target, which is a distance from the start of the page.
+   * {@link BlockWriter#uncounted} must already include the present instruction.
+   */
   void jump(int target) {
     if (!leadsForward(block.offset, target)) {
       block.flags.clobber();
@@ -128,16 +151,21 @@ final class JumpCode {
     block.linkLater(x.jump(), target, block.flags.areSaved());
   }
 
-  /** Whether the code at a target can take the flags as they are. */
+  /**
+   * Whether the code at a target can take the flags as they are, because they are exact or because
+   * it ignores them.
+   */
   private boolean fit(int target) {
     return block.flags.areExact() || block.loop != null && block.loop.ignoresFlagsAt(target);
   }
 
   /**
-   * A backward branch together with the instruction before it, which sets all flags and cannot
-   * fail. The test for a stop comes before both, so the flags need not be saved.
+   * Writes a backward branch together with the comparison before it, which sets all flags and
+   * cannot fault. The test for a stop comes before both, so the loop never has to save the flags.
+   * If no instructions are left, a cold copy of the comparison decides whether the run stops at the
+   * target or goes on after the branch.
    *
-   * @param comparison writes that instruction
+   * @param comparison writes the comparison; it is called twice
    */
   void closeLoop(Runnable comparison, Op branch, int target) {
     int condition = branch.instruction.getConditionCode() - ConditionCode.O;
@@ -157,6 +185,11 @@ final class JumpCode {
         });
   }
 
+  /**
+   * Writes a conditional jump of the guest. A forward one with usable flags is a single jump of the
+   * host. The others need code on the taken way, which saves the flags and, unless the jump leads
+   * forward, tests for a stop.
+   */
   private void branch(int condition, int target) {
     int uncounted = ++block.uncounted;
     boolean isForward = leadsForward(block.offset, target);
@@ -166,7 +199,7 @@ final class JumpCode {
       return;
     }
     Flags taken = block.flags.copy();
-    if (target >= 0 && target <= block.offset) { // a loop, so its code stays together
+    if (target >= 0 && target <= block.offset) { // a loop, so the taken way is not cold
       memory.forgetRsi();
       int notTaken = x.jumpIf(condition ^ 1);
       taken.save();
@@ -189,9 +222,12 @@ final class JumpCode {
   }
 
   /**
-   * A jump or call after which a run may stop. The flags must have been saved.
+   * Writes a direct jump or call after which a run may stop. It subtracts the instructions, exits
+   * if none are left, checks the page of a far target, and then jumps. Until Java links it, the
+   * jump leads to the same exit. The flags must have been saved.
    *
-   * @param returnsTo the offset whose address a call has in rax, or {@link #NO_CALL}
+   * @param returnsTo for a call, the offset after it, whose address is in rax; else {@link
+   *     #NO_CALL}
    */
   private void jumpAndCheck(int target, int instructions, int returnsTo) {
     boolean calls = returnsTo != NO_CALL;
@@ -226,7 +262,11 @@ final class JumpCode {
         });
   }
 
-  /** Compares the page at a distance with an expected one. Returns the jump for another. */
+  /**
+   * Writes the check that the page at a distance from this one is still the page to which the jump
+   * was linked. Until {@link CodeCache#linkFar} patches it, the check fails. Returns the site of
+   * the jump that is taken if it fails.
+   */
   private int checkPage(int distance, int returnsTo) {
     if (returnsTo == NO_CALL) {
       compareWithPage(distance, CodePages.NO_PAGE);
@@ -237,18 +277,30 @@ final class JumpCode {
     return x.jumpIf(NOT_EQUAL);
   }
 
+  /**
+   * Writes code that sets ZF if the code page with the expected number lies at a distance from this
+   * one in the present address space. It changes rsi.
+   */
   void compareWithPage(int distance, int expected) {
     e.addressInPage(RSI, block.page, distance);
     x.memory(CMP, RSI, RBP, Context.addressField(expected));
   }
 
-  /** Calls the code that follows, so that an exit at a call keeps both stacks in step. */
+  /**
+   * Writes a call of the code that follows it, which returns to {@code back}. An exit at a guest's
+   * call needs that, so that the host's stack has a return address for each one of the guest.
+   */
   private void callAndReturnTo(int back) {
     int site = x.call();
     x.jump(back);
     x.bind(site);
   }
 
+  /**
+   * Writes a direct or indirect call. It pushes the guest's return address, and then calls the
+   * target's code. The code after the call checks that the guest has really returned there, and
+   * otherwise looks the target up.
+   */
   private void call(Op op, int target) {
     boolean isDirect = op.instruction.isCallNear();
     int next = block.offset + op.length;

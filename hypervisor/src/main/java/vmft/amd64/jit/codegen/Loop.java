@@ -33,38 +33,49 @@ import vmft.amd64.jit.memory.Context;
 import vmft.amd64.jit.memory.Mmu;
 
 /**
- * A hot loop, which gets code of its own: the instructions of a page that lie on a way from its
- * head back there, without a call. That code has the loop's most used registers in the host's, and
- * looks up the addresses that never change only once.
+ * A hot loop, which is translated a second time. It consists of the instructions of one page that
+ * lie on a path from its head back to its head, without a call. Its code keeps the most used
+ * registers in the host's, and looks up base registers that never change only once.
  */
 final class Loop {
   private static final int MAX_INSTRUCTIONS = 400;
 
-  /** Instructions imply these, so they give up their place only if the loop never uses them. */
+  /**
+   * The set of registers that instructions use without naming them. They give up their home only if
+   * the loop never uses them.
+   */
   private static final int IMPLIED = 1 << RCX | 1 << RDX | 1 << RBX;
 
-  /** A jump within the loop that has no target yet. */
+  /** A jump within the loop whose target has not been bound yet. */
   record Link(int site, int target, boolean saved) {}
 
-  /** A register of the host that has another one of the guest's in the loop. */
+  /**
+   * A host's register that is the home of one guest's register outside the loop, and of another
+   * inside.
+   */
   private record Swap(int host, int outside, int inside) {}
 
-  /** The targets of its jumps. */
+  /** The offsets of the head and of all targets of jumps. A block of the loop ends before each. */
   final BitSet labels = new BitSet();
 
   final Deque<Link> links = new ArrayDeque<>();
   final int[] homes = Emitter.usualHomes();
 
-  /** By offset. */
+  /** The instructions of the loop, by their offset in the page. */
   private final NavigableMap<Integer, Op> members;
 
   private final List<Swap> swaps = new ArrayList<>();
 
-  /** The guest's registers that have a field in {@link Context#POINTERS}. */
+  /**
+   * The set of base registers that the loop never changes. Their pointers are computed once, into
+   * {@link Context#POINTERS}.
+   */
   private int pointers;
 
   /**
-   * @param candidates by offset: the instruction there, or null if no loop can have it
+   * Finds the loop around a head, and chooses its registers.
+   *
+   * @param candidates returns the instruction at an offset, or null if no loop can contain it
    */
   Loop(int head, IntFunction<Op> candidates) {
     members = reachable(head, candidates);
@@ -94,6 +105,9 @@ final class Loop {
     return List.of(jumps(op) ? target(offset, op) : offset + op.length);
   }
 
+  /**
+   * Returns the candidates that the guest can reach from the head, up to {@link #MAX_INSTRUCTIONS}.
+   */
   private static NavigableMap<Integer, Op> reachable(int head, IntFunction<Op> candidates) {
     NavigableMap<Integer, Op> found = new TreeMap<>();
     Deque<Integer> next = new ArrayDeque<>(List.of(head));
@@ -108,6 +122,7 @@ final class Loop {
     return found;
   }
 
+  /** Removes the members from which no path leads back to the head. */
   private void keepWaysTo(int head) {
     BitSet kept = new BitSet();
     for (int before = -1; before != kept.cardinality(); ) {
@@ -123,7 +138,10 @@ final class Loop {
     members.keySet().removeIf(offset -> !kept.get(offset));
   }
 
-  /** By offset: how often an instruction runs, judged by the backward jumps around it. */
+  /**
+   * Estimates how often the instruction at each offset runs. Each backward jump around an
+   * instruction adds to its weight.
+   */
   private int[] weights() {
     int[] weights = new int[Mmu.PAGE];
     Arrays.fill(weights, 1);
@@ -140,6 +158,10 @@ final class Loop {
     return weights;
   }
 
+  /**
+   * Weighs the uses of each register, and chooses {@link #pointers} and {@link #swaps}. A write
+   * counts twice. A use as a constant base does not count, because the pointer replaces it.
+   */
   private void chooseRegisters() {
     int[] weights = weights();
     int[] uses = new int[homes.length];
@@ -170,6 +192,10 @@ final class Loop {
     swapWhileItPays(uses);
   }
 
+  /**
+   * Gives the homes of the least used registers to the most used ones that have none, for as long
+   * as those are used more.
+   */
   private void swapWhileItPays(int[] uses) {
     List<Integer> byUse =
         IntStream.range(0, homes.length)
@@ -192,12 +218,12 @@ final class Loop {
     }
   }
 
-  /** Whether its own code would be faster. */
+  /** Whether code for this loop would be faster than the usual blocks. */
   boolean gains() {
     return pointers != 0 || !swaps.isEmpty();
   }
 
-  /** The instruction at an offset; null if it is not in the loop. */
+  /** Returns the instruction at an offset, or null if it is not in the loop. */
   Op at(int offset) {
     return members.get(offset);
   }
@@ -227,9 +253,12 @@ final class Loop {
     return true;
   }
 
-  // These leave the flags alone
+  // The code of the following methods leaves the flags alone.
 
-  /** Only while the emitter has the loop's {@link #homes}. */
+  /**
+   * Writes the code that enters the loop: it swaps the registers, and computes the pointers. The
+   * emitter must already use the loop's {@link #homes}.
+   */
   void enter(Emitter e) {
     swaps.forEach(swap -> exchange(e, swap.host, swap.outside, swap.inside));
     for (int guest = 0; guest < homes.length; guest++) {
@@ -239,6 +268,7 @@ final class Loop {
     }
   }
 
+  /** Writes the code that gives the registers their usual homes again. */
   void leave(Emitter e) {
     swaps.forEach(swap -> exchange(e, swap.host, swap.inside, swap.outside));
   }

@@ -29,11 +29,15 @@ import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.platform.X86Assembler;
 
 /**
- * Computes the guest's addresses, and turns them into the host's: with a delta that leads into a
- * window, or by the TLB. Changes rax and rsi.
+ * Writes the code that computes a guest's address and turns it into an address of the host. That
+ * takes either a delta, which leads into a window, or a lookup in the TLB. The code changes rax and
+ * rsi.
  */
 final class MemoryCode {
-  /** A register so near to an address is very likely in the same region. */
+  /**
+   * The limit for a small displacement. The base register of such an address is very likely in the
+   * same region as the address, so its delta will do. If it is not, the access faults in the guard.
+   */
   private static final int NEAR = 1 << 20;
 
   private final BlockWriter block;
@@ -48,7 +52,10 @@ final class MemoryCode {
     this.x = block.x;
   }
 
-  /** Whether {@link #offset} and {@link #operand} handle the instruction's address. */
+  /**
+   * Whether {@link #offset} and {@link #operand} can compute the instruction's address. The
+   * interpreter executes the few that they cannot.
+   */
   static boolean handles(Op op) {
     Instruction i = op.instruction;
     return op.memory == Op.NONE
@@ -58,15 +65,21 @@ final class MemoryCode {
   }
 
   /**
-   * Whether a distance from an instruction stays a word if it is taken from the start of its page.
+   * Whether a distance from an instruction still fits a 32-bit displacement when it is measured
+   * from the start of the instruction's page.
    */
   static boolean fitsDisplacement(long distance) {
     return Math.abs(distance) < Integer.MAX_VALUE - 2 * Mmu.PAGE;
   }
 
   /**
-   * Whether the host would fault precisely, and without locking its bus. A conversion sets its
-   * flags in MXCSR before its store faults.
+   * Whether the instruction may access its operand in a window. It must stay within its operand,
+   * and a fault must leave no trace (Intel SDM 3A, "Exception Classifications").
+   *
+   * <p>A bit test with a register can reach far beyond its operand. A masked move need not touch
+   * its operand at all. {@code xchg} always locks (Intel SDM 2, "XCHG"), which stalls the host if
+   * it is misaligned. {@code vcvtps2ph} sets flags in MXCSR before its store faults; we have only
+   * observed that.
    */
   static boolean fitsWindows(Op op) {
     return op.memory == Op.NONE
@@ -76,7 +89,10 @@ final class MemoryCode {
             && op.mnemonic != Mnemonic.VCVTPS2PH;
   }
 
-  /** Whether the address is a register and a small displacement. */
+  /**
+   * Whether the address is a 64-bit register plus a small displacement, without an index or a
+   * segment.
+   */
   static boolean isBased(Op op) {
     return op.memory != Op.NONE
         && Register.isGPR64(op.instruction.getMemoryBase())
@@ -85,6 +101,10 @@ final class MemoryCode {
         && isWithin(op.instruction.getMemoryDisplacement64(), NEAR);
   }
 
+  /**
+   * Whether the address is relative to fs or gs. In 64-bit mode, the other segments have no base
+   * (Intel SDM 1, "Segment Registers in 64-Bit Mode").
+   */
   static boolean isSegmented(Op op) {
     int segment = op.instruction.getSegmentPrefix();
     return segment == Register.FS || segment == Register.GS;
@@ -110,9 +130,10 @@ final class MemoryCode {
   }
 
   /**
-   * Sets a register to what {@code lea} computes. Leaves the flags alone.
+   * Writes code that sets a host's register to the operand's effective address, as {@code lea}
+   * computes it. The code leaves the flags alone.
    *
-   * @param wide false for only the low half
+   * @param wide false if only the low 32 bits are needed
    */
   void offset(Op op, int target, boolean wide) {
     Instruction i = op.instruction;
@@ -145,7 +166,10 @@ final class MemoryCode {
     }
   }
 
-  /** The host's address of the memory operand. Only after {@link BlockWriter#mayAccess}. */
+  /**
+   * Writes the lookup of the memory operand, and returns its address on the host. {@link
+   * BlockWriter#mayAccess} must have come first.
+   */
   Address operand(Op op, boolean writes) {
     if (block.usesWindow) {
       return inWindow(op);
@@ -154,6 +178,10 @@ final class MemoryCode {
     return Address.IN_RSI;
   }
 
+  /**
+   * Writes the lookup of any memory operand for a window. Small offsets from fs, gs and rip use
+   * pointers that the context keeps. Other addresses are computed in rax, and get their own delta.
+   */
   private Address inWindow(Op op) {
     Instruction i = op.instruction;
     long displacement = i.getMemoryDisplacement64();
@@ -193,7 +221,12 @@ final class MemoryCode {
   }
 
   /**
-   * @param lacksPrefix whether the instruction cannot name the registers from r8 on
+   * Writes the lookup of a base register for a window, and returns the host's address at a
+   * displacement from it. The stack pointer, a loop's pointers and a register that is still {@link
+   * #lookedUp} need no lookup.
+   *
+   * @param lacksPrefix whether the instruction cannot name r8 and above, so that the address must
+   *     be in rsi alone
    */
   private Address inWindow(int guest, int displacement, boolean lacksPrefix) {
     if (guest == RSP && !lacksPrefix) {
@@ -218,7 +251,10 @@ final class MemoryCode {
     return new Address(RSI, displacement);
   }
 
-  /** Passes a hint on to the host. Compressors and collectors of garbage rely on those. */
+  /**
+   * Passes a prefetch hint on to the host, because compressors and garbage collectors rely on such
+   * hints. A prefetch never faults (Intel SDM 2, "PREFETCHh").
+   */
   void prefetch(Op op) {
     if (block.usesWindow && op.prefetches() && !op.instruction.isIPRelativeMemoryOperand()) {
       Address at = inWindow(op);
@@ -230,6 +266,10 @@ final class MemoryCode {
     return op.instruction.getSegmentPrefix() == Register.FS ? Context.FS_BASE : Context.GS_BASE;
   }
 
+  /**
+   * Writes code that sets rsi to the host's address of the memory operand, through the TLB. For a
+   * bit test, the operand is the part of the bit string that contains the bit.
+   */
   private void inTlb(Op op, boolean writes) {
     offset(op, RSI, true);
     if (isSegmented(op)) {
@@ -243,7 +283,8 @@ final class MemoryCode {
       x.shift(SAR, true, RAX, 3 + shift);
       e.scaled(LEA, true, RSI, RSI, RAX, shift, 0);
     }
-    // The host would fault, or lock its bus for an exchange.
+    // The interpreter gets a misaligned operand, for which the host would fault or, in an exchange,
+    // lock its bus.
     int alignment = op.mnemonic == Mnemonic.XCHG ? op.size : op.alignment();
     if (alignment > 1) {
       x.bytes(0x40, 0xf6, 0xc0 | RSI, alignment - 1); // test sil
@@ -253,7 +294,10 @@ final class MemoryCode {
     keepBitInOperand(op);
   }
 
-  /** Sets rax to the number of a bit within the operand, if the instruction needs that. */
+  /**
+   * For a bit test with a register, writes code that sets rax to the bit's number within the
+   * operand. The guest's register could name a bit far outside it (Intel SDM 2, "BT").
+   */
   void keepBitInOperand(Op op) {
     if (op.addressesBit()) {
       e.loadGuest(RAX, Emitter.number(op.instruction.getOp1Register()));
@@ -261,7 +305,10 @@ final class MemoryCode {
     }
   }
 
-  /** The host's address of the eight bytes at a distance from one of the guest's registers. */
+  /**
+   * Writes the lookup of the eight bytes at a distance from a guest's register, and returns their
+   * address on the host.
+   */
   Address quadword(int guest, int distance, boolean writes) {
     if (block.usesWindow) {
       return inWindow(guest, distance, false);
@@ -271,7 +318,10 @@ final class MemoryCode {
     return Address.IN_RSI;
   }
 
-  /** Whether it is a store as kernels use them for page tables. */
+  /**
+   * Whether the instruction is a plain store of 64 bits, with which kernels write their page
+   * tables.
+   */
   static boolean storesQuadword(Op op) {
     int code = op.instruction.getCode();
     return (code == Code.MOV_RM64_R64 || code == Code.MOV_RM64_IMM32)
@@ -279,7 +329,10 @@ final class MemoryCode {
         && !isSegmented(op);
   }
 
-  /** Writes such a store for the TLB. After a miss, it tries {@link Stubs#storeToTable}. */
+  /**
+   * Writes an instruction that {@link #storesQuadword}, for the TLB. Page tables are never in the
+   * TLB for stores, so after a miss, cold code tries {@link Stubs#storeToTable} before it exits.
+   */
   void storeQuadword(Op op) {
     block.mayExit();
     offset(op, RSI, true);
@@ -302,7 +355,7 @@ final class MemoryCode {
         });
   }
 
-  /** Returns a register with the second operand. */
+  /** Returns a host's register with the value that a store writes. It loads rax if necessary. */
   private int source(Op op) {
     if (op.instruction.getOp1Kind() == OpKind.REGISTER) {
       return e.valueOf(Emitter.number(op.instruction.getOp1Register()), RAX);
@@ -312,17 +365,19 @@ final class MemoryCode {
   }
 
   /**
-   * Replaces the guest's address in rsi. The check also fails if the access leaves its page.
+   * Writes a lookup in the TLB, which replaces the guest's address in rsi by the host's. One
+   * comparison finds both a miss and an access that leaves its page, and the code exits for either.
    *
-   * @param isMasked whether the access may touch nothing, so that only the interpreter may walk
+   * @param isMasked whether the access may touch nothing, so that only the interpreter may walk the
+   *     page tables
    */
   private void translate(int size, boolean writes, boolean isMasked) {
     int tlb = writes ? Context.WRITE_TLB : Context.READ_TLB;
     forgetRsi();
     e.findInTlb(tlb);
     x.immediate(CMP_I, RSI, Mmu.PAGE - size);
-    // A second access cannot start over: its walk may set bits in the entry that the first has
-    // read.
+    // An instruction must not start over after a miss of its second access. The walk for that
+    // access may set bits in a page table entry that the first access has read.
     boolean mayRetry = !isMasked && !block.hasTranslated;
     block.exitIf(
         ABOVE, !mayRetry ? Exit.INTERPRET : writes ? Exit.WRITE_MISS : Exit.READ_MISS, size);
@@ -330,7 +385,7 @@ final class MemoryCode {
     x.indexed(ADD, true, RSI, RBP, RAX, tlb + Long.BYTES);
   }
 
-  /** Sets rsi to an operand of eight bytes, or of four. */
+  /** Writes code that loads the instruction's first operand, of 32 or 64 bits, into rsi. */
   void loadIntoRsi(Op op) {
     boolean wide = op.sizeOf(0) == Long.BYTES;
     if (op.memory == Op.NONE) {

@@ -28,14 +28,14 @@ import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.platform.X86Assembler;
 
 /**
- * Subroutines for {@code movs} and {@code stos}, with or without {@code rep}, that go upwards and
- * end in the pages in which they start. Each returns with ZF set if it has done the work, and has
- * changed no register of the guest otherwise.
+ * Subroutines for {@code movs} and {@code stos}, with or without {@code rep}. They handle strings
+ * that go upwards, are in the TLB, and end in the pages in which they start. Each returns with ZF
+ * set if it has done the work. Otherwise it has changed no register of the guest.
  */
 final class StringStubs {
   private static final int SOURCE = Emitter.usualHomes()[RSI];
 
-  /** By {@link #index}. */
+  /** The position of each subroutine, indexed by {@link #index}. */
   private final int[] positions = new int[16];
 
   private final Emitter e;
@@ -63,7 +63,7 @@ final class StringStubs {
     return 4 * shift + (moves ? 2 : 0) + (repeats ? 1 : 0);
   }
 
-  /** The subroutine for an instruction; 0 if there is none. */
+  /** Returns the position of the subroutine for an instruction, or 0 if there is none. */
   int of(Op op) {
     Instruction i = op.instruction;
     boolean moves = i.getOp1Kind() == OpKind.MEMORY_SEG_RSI && !i.hasSegmentPrefix();
@@ -73,7 +73,10 @@ final class StringStubs {
         : 0;
   }
 
-  /** musl's {@code memcpy} moves its first and last bytes one by one. */
+  /**
+   * Writes the subroutine for an instruction without {@code rep}, which calls the repeating one
+   * with a count of 1. musl's {@code memcpy} moves its first and last bytes that way.
+   */
   private int writeOnce(int repeated) {
     int start = x.position();
     x.push(RCX);
@@ -85,7 +88,10 @@ final class StringStubs {
   }
 
   /**
-   * @param shift logarithm of an element's size
+   * Writes the subroutine for {@code rep movs} or {@code rep stos}, and returns its position. The
+   * host executes that instruction on translated addresses.
+   *
+   * @param shift the logarithm of an element's size
    */
   private int write(boolean moves, int shift) {
     int start = x.position();
@@ -116,7 +122,10 @@ final class StringStubs {
     return start;
   }
 
-  /** Sets rsi to the host's address of the elements at a pointer. */
+  /**
+   * Writes code that sets rsi to the host's address for the guest's address in a register. It fails
+   * unless all rcx elements lie in that page.
+   */
   private void translate(int pointer, int shift, int tlb) {
     x.move(RSI, pointer);
     e.findInTlb(tlb);

@@ -43,59 +43,84 @@ import vmft.amd64.jit.memory.JumpCache;
 import vmft.amd64.jit.memory.Mmu;
 import vmft.engine.jit.platform.X86Assembler;
 
-/** The code that all blocks share: the ways in from Java and back. Fields are its positions. */
+/**
+ * The code that all blocks share, above all the ways in from Java and back. Each {@code int} field
+ * is the position of one stub.
+ */
 public final class Stubs {
   private static final int[] CALLEE_SAVED = {RBX, RBP, R12, R13, R14, R15};
 
-  /** Takes the {@link Cpu} and the code to run, as {@link NativeCall} passes them. */
+  /**
+   * The entry from Java. It takes the {@link Cpu} and the code to run, as {@link NativeCall} passes
+   * them.
+   */
   public final int enter;
 
-  /** The same for one instruction of the interpreter, which uses no window. */
+  /** The entry for a single instruction of the interpreter, which uses no window. */
   final int enterStep;
 
-  /** That without the vector registers, for code that ends at {@link #leaveLight}. */
+  /**
+   * The entry for a single integer instruction. It loads no vector registers, so the code must end
+   * at {@link #leaveLight}.
+   */
   final int enterLight;
 
+  /**
+   * The return to Java, which stores all registers in the {@link Cpu}. The flags must have been
+   * saved.
+   */
   final int leave;
+
   final int leaveLight;
 
-  /** As {@link #leave}, with exact flags in the host's. */
+  /** The return to Java for code whose flags are exact, but not saved yet. */
   final int leaveUnsaved;
 
   /**
-   * A subroutine that turns the guest's stack pointer into a pointer into a window. Changes rsi.
+   * A subroutine that turns the guest's stack pointer into a pointer into a window. It changes rsi.
    */
   final int translateStack;
 
   /**
-   * Does that, and the same for fs and gs, if the context has windows. Changes rax and the flags,
-   * too.
+   * A subroutine that computes the pointers for the stack, fs and gs, if the context has windows.
+   * It changes rax, rsi and the flags.
    */
   final int translateBases;
 
-  // Before an exit, these undo what the look into the TLB has done to rsi.
+  // These return to Java after a miss in a TLB. They first restore the guest's address in rsi, from
+  // which the lookup has subtracted.
   final int readMiss;
   final int writeMiss;
 
-  /** A subroutine that does the same. */
+  /** A subroutine that restores the guest's address in rsi after a miss in the TLB for stores. */
   final int restoreAddress;
 
   /**
    * A subroutine that stores rax at the guest's address in rsi, if that is an entry of a page table
-   * that no walk has used. Then it returns with ZF set, and otherwise with rsi as it was.
+   * that no walk has used. It returns with ZF set if it has stored, and leaves rsi as it was.
    */
   final int storeToTable;
 
-  /** Continues at the guest's address in rsi. */
+  /** The stub that continues at the guest's address in rsi, through the jump cache. */
   public final int lookup;
 
+  /**
+   * The stub to which a wrong or empty entry of the jump cache leads; see {@link #writeSecondLook}.
+   */
   final int unknownTarget;
+
+  /** The stub that ends a run at the guest's address in rsi, because no instructions are left. */
   final int stop;
 
-  /** The same in place of a return. */
+  /** The {@link #stop} for a return. It first drops the host's return address. */
   final int stopAtReturn;
 
+  /**
+   * The return address at the bottom of the host's stack. A return without a matching call arrives
+   * here.
+   */
   final int unknownReturn;
+
   final StringStubs strings;
   final X87Stubs x87;
   final VectorStubs vectors;
@@ -144,7 +169,11 @@ public final class Stubs {
     x.flush();
   }
 
-  /** Returns the position of the part for the stack. */
+  /**
+   * Writes {@link #translateBases}, and returns the position of its last part, which is {@link
+   * #translateStack}. That part also stores the negated delta, from which code recovers the guest's
+   * rsp.
+   */
   private int writeTranslation() {
     x.storeWord(RBP, Context.STACK_OFFSET, 0);
     x.memoryImmediate(CMP_I, RBP, Context.HAS_WINDOWS, 0);
@@ -164,7 +193,11 @@ public final class Stubs {
     return forStack;
   }
 
-  /** Takes the target's code from {@link JumpCache#PLACES}, unless that is what has just failed. */
+  /**
+   * Writes the stub that looks for the target in rsi in {@link JumpCache#PLACES}, after the first
+   * table has failed. It copies what it finds to the first table, and jumps there. It exits if it
+   * finds nothing, or the very code that has just refused the target.
+   */
   private void writeSecondLook() {
     x.push(RCX);
     x.move(RAX, RSI);
@@ -194,6 +227,11 @@ public final class Stubs {
     e.exit(Exits.LOOKUP, leave);
   }
 
+  /**
+   * Writes {@link #storeToTable}. The address must be aligned and in the TLB for loads, its page
+   * must be marked in {@link Context#OPEN_TABLES}, and its bit in {@link Context#GUARDS} must be
+   * clear.
+   */
   private int writeStoreToTable() {
     int fails = x.position();
     x.pop(RAX);
@@ -242,6 +280,10 @@ public final class Stubs {
     x.memory(STORE, through, toBase, to);
   }
 
+  /**
+   * Writes an entry from Java, and returns its position. The entry switches to the stack of the
+   * guest's calls, loads registers and flags from the {@link Cpu}, and jumps to the code.
+   */
   private int writeEntry(boolean withVectors, boolean withWindows) {
     int start = x.position();
     IntStream.of(CALLEE_SAVED).forEach(x::push);
@@ -279,7 +321,11 @@ public final class Stubs {
     return start;
   }
 
-  /** SSE is slow while the upper halves are in use, so they are loaded only if one is not 0. */
+  /**
+   * Writes code that loads the vector registers. SSE is slow while the upper halves are in use
+   * (Intel's optimization manual, "Mixing AVX Code with SSE Code"), so they are loaded only if one
+   * is not 0.
+   */
   private void loadVectors() {
     ICRegister xmm0 = new ICRegister(Register.XMM0);
     e.encode(Instruction.create(Code.VEX_VZEROUPPER));
@@ -315,6 +361,10 @@ public final class Stubs {
         Cpu.VECTORS + (long) number * VectorStubs.YMM_BYTES + offset);
   }
 
+  /**
+   * Writes a return to Java, and returns its position. It stores the registers, the flags, rsi and
+   * the exit's number in the {@link Cpu}, and switches back to Java's stack.
+   */
   private int writeExit(boolean withVectors) {
     int start = x.position();
     x.memory(MOV, RAX, RBP, Context.CPU);
@@ -346,7 +396,7 @@ public final class Stubs {
     return start;
   }
 
-  /** Sets rax or rsi to the guest's RFLAGS, from saved flags. */
+  /** Writes code that sets rax or rsi to the guest's RFLAGS. The flags must have been saved. */
   static void composeFlags(X86Assembler x, int register) {
     x.memory(MOVZX_BYTE, false, register, RBP, Context.OVERFLOW);
     x.shift(SHL, false, register, Integer.numberOfTrailingZeros(Bits.OF));
@@ -354,7 +404,10 @@ public final class Stubs {
     x.bytes(0x40, 0x0a, 0x45 | register << 3, Context.FLAGS); // or with the low byte
   }
 
-  /** The inverse of {@link #composeFlags}, from rax. */
+  /**
+   * Writes code that splits the RFLAGS in rax into the saved status flags and the other flags of
+   * the context.
+   */
   static void splitFlags(X86Assembler x) {
     x.memory(X86Assembler.STORE_BYTE, false, RAX, RBP, Context.FLAGS);
     x.bytes(0xf6, 0xc4, Bits.OF >> 8); // test ah

@@ -25,12 +25,13 @@ import vmft.amd64.jit.memory.Cpu;
 import vmft.engine.jit.platform.X86Assembler;
 
 /**
- * {@code syscall} and {@code sysret}, which go on in the {@link Cpu#OTHER_CONTEXT}. Each has a
- * subroutine that returns with ZF set if generated code can execute the instruction, and code that
- * does. That starts after the instruction has been counted.
+ * The code for {@code syscall} and {@code sysret} (Intel SDM 2, "SYSCALL" and "SYSRET"), which
+ * continue in the {@link Cpu#OTHER_CONTEXT}. Each instruction has two stubs. A subroutine returns
+ * with ZF set if generated code can execute it. The second stub executes it, after it has been
+ * counted.
  */
 final class SystemCallStubs {
-  /** What a context has of the hart while generated code runs, other than registers and flags. */
+  /** The fields that move to the other context together with the registers and flags. */
   private static final int[] MOVED = {
     Context.FS_BASE,
     Context.GS_BASE,
@@ -43,7 +44,9 @@ final class SystemCallStubs {
   final int mayCall;
   final int mayReturn;
 
-  /** Takes the address of the next instruction in rsi. */
+  /**
+   * The stub that executes {@code syscall}. It takes the address of the next instruction in rsi.
+   */
   final int calls;
 
   final int returns;
@@ -71,7 +74,11 @@ final class SystemCallStubs {
     writeReturn();
   }
 
-  /** No interrupt waits, the target is canonical, and the new flags need no interpreter. */
+  /**
+   * Writes the checks for {@code sysret}: no interrupt waits, the target is canonical, and the new
+   * flags need no interpreter. It then falls through to the check of {@link #mayCall}, that the
+   * other context is ready.
+   */
   private void writeCheckOfReturn(int fails) {
     x.memory(MOV, RAX, RBP, Context.CPU);
     x.memoryImmediate(CMP_I, RAX, Cpu.PENDING, 0);
@@ -110,7 +117,10 @@ final class SystemCallStubs {
     goOn();
   }
 
-  /** Takes the new RFLAGS in rsi, and leaves the {@link Cpu} in rax. */
+  /**
+   * Writes code that moves the hart to the other context. It takes the new RFLAGS in rsi, and
+   * leaves the {@link Cpu} in rax.
+   */
   private void changeContext() {
     x.push(RSI);
     x.memory(MOV, RSI, RBP, Context.CPU);
@@ -130,7 +140,10 @@ final class SystemCallStubs {
     x.memory(MOV, RAX, RBP, Context.CPU);
   }
 
-  /** Sets a selector from the two bytes at an offset in STAR. */
+  /**
+   * Writes code that sets a segment register to the selector at a byte offset in STAR, plus a
+   * distance, masked, and with a ring in its low bits.
+   */
   private void select(Reg segment, int inStar, int distance, int mask, int ring) {
     x.memory(MOVZX_WORD, false, RSI, RAX, Cpu.offsetOf(Reg.STAR) + inStar);
     e.add(RSI, distance);
@@ -139,6 +152,9 @@ final class SystemCallStubs {
     x.memory(STORE, RSI, RAX, Cpu.offsetOf(segment));
   }
 
+  /**
+   * Writes code that continues at the target in rsi, or stops there if no instructions are left.
+   */
   private void goOn() {
     x.registers(TEST, Emitter.LEFT, Emitter.LEFT);
     x.jumpIf(LESS_EQUAL, stubs.stop);

@@ -24,14 +24,19 @@ import vmft.engine.jit.Observer;
 import vmft.engine.jit.platform.X86Assembler;
 
 /**
- * Translates a block: the instructions from one place on, past calls, up to a jump or a branch, to
- * a place that other code leads to, or to the end of the page. Only a {@link Loop}'s blocks go past
- * branches. Elsewhere the way that the guest takes first gets its code next, and needs no jump.
+ * Translates one block at a time: {@link #read} decodes it, and {@link #write(boolean)} chooses a
+ * writer for each instruction.
+ *
+ * <p>A block continues past calls. It ends at a jump or a branch, where another block starts, or at
+ * the end of the page. Only the blocks of a {@link Loop} continue past branches. Elsewhere, the
+ * successor that the guest executes first is placed right after the block, so it needs no jump.
  */
 final class Translator {
   private static final int MAX_INSTRUCTIONS = 48;
 
-  /** More than the code of any instruction needs, also on the contrary host. */
+  /**
+   * An upper limit for the size of one instruction's code, even with {@link HostModel#CONTRARY}.
+   */
   private static final int MAX_BYTES_EACH = 240;
 
   private final BlockWriter block;
@@ -46,7 +51,8 @@ final class Translator {
   private final HostModel model;
   private final boolean pauses;
 
-  // The block that has been read
+  // These describe the block that has been read: its instructions, the flags that are live before
+  // each, its range of offsets, and the page in which its first instruction continues, if any.
   private final List<Op> ops = new ArrayList<>();
   private final int[] liveBefore = new int[MAX_INSTRUCTIONS + 1];
   private int start;
@@ -54,7 +60,9 @@ final class Translator {
   private CodePage rest;
 
   /**
-   * @param pauses whether the instruction PAUSE lets another hart run
+   * Creates a translator that writes through a block writer.
+   *
+   * @param pauses whether {@code pause} lets another hart run
    */
   Translator(
       BlockWriter block, OpDecoder decoder, Observer observer, HostModel model, boolean pauses) {
@@ -72,7 +80,8 @@ final class Translator {
   }
 
   /**
-   * Reads a block. Returns the most bytes that its code needs.
+   * Decodes the block at an offset, and marks its bytes as translated. Returns an upper limit for
+   * the size of its code.
    *
    * @param continuation the page in which the first instruction continues, or null
    * @param known the offsets at which the page has blocks
@@ -108,12 +117,16 @@ final class Translator {
     return (ops.size() + 1) * MAX_BYTES_EACH;
   }
 
-  /** The offset behind the block that has been read. */
+  /** Returns the offset after the block that has been read, at most the end of the page. */
   int end() {
     return Math.min(end, Mmu.PAGE);
   }
 
-  /** The instruction at an offset if it has been translated, and a {@link Loop} can have it. */
+  /**
+   * Returns the instruction at an offset if a {@link Loop} can contain it, or else null. It must
+   * have been translated before and stay within the page, and its only exits must be jumps and
+   * faults in windows.
+   */
   Op loopCandidate(int offset) {
     Op op = block.page.translated.get(offset) ? decoder.decode(block.page.physical + offset) : null;
     if (op == null
@@ -134,7 +147,7 @@ final class Translator {
     return block.page.usesWindows() && !block.avoided.get(offset) && MemoryCode.fitsWindows(op);
   }
 
-  /** Whether its code has no exit, if it is translated. */
+  /** Whether the instruction's code has no exit, provided that it is translated. */
   static boolean isPlain(Op op) {
     return switch (op.kind) {
       case INTEGER, VECTOR -> op.memory == Op.NONE;
@@ -155,6 +168,11 @@ final class Translator {
         };
   }
 
+  /**
+   * Whether the host executes the instruction itself, through {@link HostCode}. A vector
+   * instruction needs a guest that has enabled the unit, and arithmetic also needs all exceptions
+   * masked.
+   */
   private boolean runsOnHost(Op op, int offset) {
     return (op.kind == Kind.INTEGER
             || op.kind == Kind.VECTOR
@@ -167,12 +185,17 @@ final class Translator {
     return (block.page.mode & mode) != 0;
   }
 
+  /**
+   * Whether the instruction may get code of its own: its address can be computed, and no debugger
+   * needs the interpreter there.
+   */
   private boolean isTranslated(Op op, int offset) {
     return MemoryCode.handles(op) && !observer.interprets(offset);
   }
 
   /**
-   * A flag is live if an instruction may read it, or if an exit may come before its next change.
+   * Computes {@link #liveBefore}, from the block's end backwards. A flag is live if an instruction
+   * may read it, or if an exit may come before its next change.
    */
   private void findLiveFlags() {
     liveBefore[ops.size()] = Bits.STATUS;
@@ -196,9 +219,10 @@ final class Translator {
   }
 
   /**
-   * Writes the block that has been read.
+   * Writes the block that has been read. If its first instruction crosses into another page, the
+   * code first checks that the same page still follows.
    *
-   * @param saved whether it starts with saved flags
+   * @param saved whether the block starts with saved flags
    * @return whether it ends with a jump that the target's code may replace
    */
   boolean write(boolean saved) {
@@ -226,7 +250,7 @@ final class Translator {
       return false;
     }
     if (block.x.position() == first) {
-      block.x.put(0x90); // with the count, room for the jump that drops the block
+      block.x.put(0x90); // a nop: with the count, it makes room for the jump that drops the block
     }
     jumps.jump(offset);
     return offset < Mmu.PAGE;
@@ -263,6 +287,10 @@ final class Translator {
     memory.forgetRsi();
   }
 
+  /**
+   * Writes the instruction with this index, through the first writer that can translate it. If none
+   * can, it writes an exit to the interpreter.
+   */
   private void write(int index) {
     Op op = ops.get(index);
     boolean isTranslated = isTranslated(op, block.offset);
@@ -294,19 +322,24 @@ final class Translator {
       memory.changed(isTranslated && BasicCode.isSimple(op) ? Changed.NOTHING : Changed.HOST_RSI);
     }
     block.uncounted++;
-    // Java has no way into a loop but its head, and restores neither rax nor a part of rsp.
+    // After one of this instruction's exits, Java may continue with the next instruction's code. It
+    // cannot in a loop, whose registers differ, or if that code relies on rax or on a stack debt.
     if (!endsBlock(op) && block.loop == null && block.stackDebt == 0 && !block.e.remembersRax()) {
       block.exits.continueAt(firstExit, block.x.position(), block.uncounted, memory.lookedUp());
     }
   }
 
+  /** Writes the difference of {@link HostModel#FAULTY_X87}, which tests have to find. */
   private void plantFault(Op op) {
     if (model == HostModel.FAULTY_X87 && op.mnemonic == Mnemonic.FCOMI) {
       block.x.bytes(0xd9, 0xf7, 0xd9, 0xf6); // fincstp; fdecstp
     }
   }
 
-  /** Whether an instruction can be part of a run of pushes or pops, which moves rsp only once. */
+  /**
+   * Whether the instruction with this index can be part of a run of pushes or pops, which moves rsp
+   * only once.
+   */
   private boolean isInRun(int index, int offset) {
     return index < ops.size()
         && BasicCode.savesOrRestores(ops.get(index))
@@ -314,6 +347,12 @@ final class Translator {
         && usesWindow(ops.get(index), offset);
   }
 
+  /**
+   * Writes an instruction that the host executes itself, with its lookup and the code for its
+   * flags. A lookup in the TLB changes the host's flags, so it comes before they are prepared. A
+   * lookup for a window comes afterwards, because it needs rax, which the code for the flags
+   * changes.
+   */
   private void writeForHost(Op op, int index) {
     int live = liveBefore[index + 1];
     if (block.page.usesWindows() && BasicCode.stepsStack(op)) {
@@ -334,7 +373,8 @@ final class Translator {
     if (op.addressesBit()) {
       block.x.memory(STORE, RAX, RBP, Context.TEMPORARY);
     }
-    // Its count replaces that of an earlier shift, whose flags a fault would still show.
+    // A shift by cl overwrites the stored count of an earlier one. If it then faults, the exit
+    // needs the earlier shift's flags, so all flags are made exact first.
     boolean hidesCount = op.shiftsByCl() && op.memory != Op.NONE && block.usesWindow;
     block.flags.before(op, hidesCount ? Bits.STATUS : live);
     if (op.addressesBit()) {
@@ -348,14 +388,15 @@ final class Translator {
     if (following != null
         && following.isJccShortOrNear()
         && JumpCode.leadsForward(next, next + following.getNearBranch64())) {
-      block.count(2); // so that the host can fuse the two
+      block.count(2); // count before the comparison, so that the host can fuse it with the branch
     }
     memory.changed(host.write(op, address));
     block.flags.after(op);
   }
 
   /**
-   * Writes code that executes one instruction for the interpreter, as {@link Host} describes it.
+   * Writes the code with which the host executes one instruction for the interpreter; see {@link
+   * Host#execute}. Its memory operand is a buffer in the context.
    */
   void writeStep(Op op) {
     Flags flags = new Flags(block.e, model, true);
@@ -370,7 +411,7 @@ final class Translator {
     flags.before(op, Bits.STATUS);
     flags.require(Bits.STATUS);
     block.x.memory(MOV, RAX, RBP, Context.TEMPORARY);
-    plantFault(op); // afterwards, an exception may be pending
+    plantFault(op); // this comes first, because an exception may be pending afterwards
     host.write(op, new Address(RBP, Context.OPERAND));
     flags.after(op);
     Flags.store(block.x);

@@ -42,12 +42,18 @@ final class VectorCode {
     this.x = block.x;
   }
 
-  /** Whether the host could not execute an instruction alone in {@link Context#UNMASKED}. */
+  /**
+   * Whether the instruction's effect depends on the exception masks in MXCSR. The host always masks
+   * all exceptions, so it cannot execute such an instruction alone in {@link Context#UNMASKED}.
+   */
   static boolean dependsOnMasks(Op op) {
     return op.isArithmetic() || op.mnemonic == Mnemonic.STMXCSR || op.mnemonic == Mnemonic.VSTMXCSR;
   }
 
-  /** Whether {@link #write} handles an instruction that the host cannot execute alone. */
+  /**
+   * Whether {@link #write} handles a vector instruction that the host cannot execute alone. It does
+   * not handle stores, which could not be undone.
+   */
   static boolean handles(Op op) {
     return op.kind == Kind.VECTOR
         ? op.memory != 0
@@ -65,6 +71,11 @@ final class VectorCode {
     memory.forgetRsi();
   }
 
+  /**
+   * Writes a gather. A subroutine loads the elements into a copy of the target, so the registers
+   * change only if all are in the TLB. A finished gather clears its mask (Intel SDM 2,
+   * "VPGATHERDD").
+   */
   private void gather(Op op) {
     Instruction i = op.instruction;
     copy(i.getOp0Register(), VectorStubs.TARGET, true);
@@ -92,7 +103,11 @@ final class VectorCode {
     e.encode(Instruction.create(Code.VEX_VPXOR_XMM_XMM_XMMM128, mask, mask, mask));
   }
 
-  /** The host computes with all exceptions masked. The result counts only if the check passes. */
+  /**
+   * Writes arithmetic for a guest that has unmasked an exception. The host computes with all
+   * exceptions masked, and a stub then checks whether an unmasked one has occurred. If so, the code
+   * discards the result and exits to the interpreter.
+   */
   private void computeAndCheck(Op op) {
     String name = InstructionSet.nameOf(op.mnemonic);
     boolean isScalar = name.endsWith("ss") || name.endsWith("sd") || name.endsWith("si");
@@ -115,7 +130,7 @@ final class VectorCode {
       checkKeepingRax(Sign.UNORDERED);
       Flags.storeWithoutOverflow(x);
     } else {
-      // An instruction of AVX also changes the upper half.
+      // An AVX instruction also changes the upper half, so the whole register is saved.
       boolean isAvx = op.instruction.getEncoding() == EncodingKind.VEX;
       int whole = isAvx ? Register.YMM0 + Register.getNumber(target) : target;
       keep(whole, true);
@@ -137,6 +152,7 @@ final class VectorCode {
     }
   }
 
+  /** Returns how the result of a scalar instruction with this name shows a possible exception. */
   private static Sign signInResult(String name) {
     if (name.contains("min") || name.contains("max") || name.contains("cmp")) {
       return Sign.NONE;
@@ -144,6 +160,10 @@ final class VectorCode {
     return name.endsWith("sd") ? Sign.DOUBLE : Sign.SINGLE;
   }
 
+  /**
+   * Writes the check after a scalar instruction whose result is in rax, and an exit to the
+   * interpreter if it fails. The result stays in rax.
+   */
   private void checkKeepingRax(Sign sign) {
     x.memory(STORE, RAX, RBP, Context.TEMPORARY);
     x.call(block.stubs.vectors.afterScalar[sign.ordinal()]);
@@ -151,7 +171,10 @@ final class VectorCode {
     x.memory(MOV, RAX, RBP, Context.TEMPORARY);
   }
 
-  /** Saves or restores a register. An xmm register keeps its upper half. */
+  /**
+   * Writes code that saves a vector register in the context, or restores it. Restoring an xmm
+   * register leaves the upper half of its ymm register alone.
+   */
   private void keep(int register, boolean saves) {
     if (Register.isYMM(register)) {
       copy(register, Context.OPERAND, saves);
@@ -161,7 +184,10 @@ final class VectorCode {
     }
   }
 
-  /** Stores a vector register in a field of the context, or loads it and clears its upper half. */
+  /**
+   * Writes code that stores a vector register in a field of the context, or loads it from there.
+   * Loading an xmm register clears its upper half.
+   */
   private void copy(int register, int field, boolean stores) {
     boolean isWide = Register.isYMM(register);
     e.encode(

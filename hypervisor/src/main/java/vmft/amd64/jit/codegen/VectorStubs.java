@@ -40,36 +40,42 @@ import vmft.engine.jit.platform.X86Assembler;
 final class VectorStubs {
   static final int YMM_BYTES = 32;
 
-  // The fields of Context.GATHER
+  // These are the three parts of Context.GATHER.
   static final int TARGET = Context.GATHER;
   static final int INDEXES = TARGET + YMM_BYTES;
   static final int MASK = INDEXES + YMM_BYTES;
 
-  // Bits of MXCSR
+  // These describe bits of MXCSR (Intel SDM 1, "MXCSR Control and Status Register").
   private static final int FLAGS = 0x3f;
   private static final int MASKS_SHIFT = 7;
   private static final int UNDERFLOW = 0x10;
 
-  /** Denormal operand, underflow and inexact result, which leave no sign in the result. */
+  /**
+   * The flags of the exceptions that leave no sign in a result: denormal operand, underflow and
+   * inexact result.
+   */
   private static final int INVISIBLE = 0x32;
 
   /**
-   * What shows in rax that an instruction may have raised an invalid operation, a division by zero
-   * or an overflow (Intel SDM 1, "Floating-Point Exception Conditions", the masked responses).
-   * Reading MXCSR takes many cycles, so the check after a scalar instruction looks there first.
+   * The bits of a result, in rax, which show that a scalar instruction may have raised an invalid
+   * operation, a division by zero or an overflow (Intel SDM 1, "Floating-Point Exception
+   * Conditions", the masked responses). Reading MXCSR takes many cycles, so the check looks at
+   * these bits first.
    */
   enum Sign {
-    /** The upper half of a double that is infinite, NaN, or has the largest finite exponent. */
+    /**
+     * The exponent of a double shows that it is infinite, NaN, or among the largest finite numbers.
+     */
     DOUBLE(0x7fe0_0000, true),
     SINGLE(0x7f00_0000, true),
 
-    /** PF, as {@code lahf} gives it. */
+    /** PF, where {@code lahf} puts it, shows that a comparison has met a NaN. */
     UNORDERED(Bits.PF << Byte.SIZE, true),
 
-    /** The low bits of the least integer. */
+    /** The low 31 bits are 0 in the result of an invalid conversion to an integer. */
     INTEGER(Integer.MAX_VALUE, false),
 
-    /** The instruction is scalar, but its result tells nothing. */
+    /** The result shows nothing, so the check always reads MXCSR. */
     NONE(0, false);
 
     private final int bits;
@@ -81,20 +87,20 @@ final class VectorStubs {
     }
   }
 
-  /** Copies the host's MXCSR to {@link Cpu#MXCSR_BEFORE}. Changes only rax. */
+  /** A subroutine that copies the host's MXCSR to {@link Cpu#MXCSR_BEFORE}. It changes only rax. */
   final int beforePacked;
 
   /**
-   * Checks that the last instruction has raised no exception that the guest has unmasked. If it
-   * has, the host's MXCSR gets its earlier value back, because other elements may have set other
-   * flags.
+   * A subroutine that checks that the last instruction has raised no exception that the guest has
+   * unmasked. If it has, the host's MXCSR gets its earlier value back, because other elements may
+   * have set other flags.
    */
   final int afterPacked;
 
-  /** By {@link Sign}: the same check after a scalar instruction. */
+  /** The subroutines that make this check after a scalar instruction, indexed by {@link Sign}. */
   final int[] afterScalar = new int[Sign.values().length];
 
-  /** By {@link #index}. */
+  /** The subroutines for gathers, indexed by {@link #index}. */
   private final int[] gathers = new int[Long.BYTES << 2];
 
   private final Emitter e;
@@ -126,13 +132,17 @@ final class VectorStubs {
   }
 
   /**
-   * The subroutine that loads a gather's elements into {@link #TARGET}, by the TLB. It takes base
-   * plus displacement in rsi, and the logarithm of the scale in rax.
+   * Returns the subroutine that loads a gather's elements into {@link #TARGET}, through the TLB. It
+   * takes base plus displacement in rsi, and the logarithm of the scale in rax.
    */
   int gather(Op op) {
     return gathers[index(op.size, op.indexSize(), op.gathered())];
   }
 
+  /**
+   * Writes the subroutine for one shape of gather, and returns its position. It skips each element
+   * whose mask is not negative.
+   */
   private int writeGather(int size, int indexSize, int number) {
     int fails = x.position();
     x.immediate(OR_I, false, RAX, 1);
@@ -176,7 +186,10 @@ final class VectorStubs {
     return start;
   }
 
-  /** Loads the host's MXCSR into esi, and sets ZF if it has no unmasked exception. */
+  /**
+   * Writes code that loads the host's MXCSR into esi, and sets ZF if it shows no unmasked
+   * exception.
+   */
   private void testFlags() {
     x.memory(MOV, RAX, RBP, Context.CPU);
     x.storeMxcsr(RAX, Cpu.MXCSR_AFTER);
@@ -185,9 +198,9 @@ final class VectorStubs {
   }
 
   /**
-   * While an invisible exception is unmasked, each check reads MXCSR, and so keeps {@link
-   * Cpu#MXCSR_BEFORE} exact. Otherwise the host has set only flags that the interpreter will set,
-   * too.
+   * Writes the check after a scalar instruction. While an {@link #INVISIBLE} exception is unmasked,
+   * each check reads MXCSR, and so keeps {@link Cpu#MXCSR_BEFORE} exact. Otherwise a failed check
+   * need not restore MXCSR, because the host has set only flags that the interpreter will set, too.
    */
   private int writeAfterScalar(Sign sign) {
     int start = x.position();
@@ -227,8 +240,8 @@ final class VectorStubs {
     x.memory(STORE, false, RAX, RSI, Cpu.MXCSR_BEFORE);
     x.unary(NOT, false, RCX);
     x.memory(STORE, false, RCX, RSI, Cpu.MXCSR_TRAPS);
-    // A masked underflow is not flagged if the result is exact. So an unmasked one fails each
-    // check.
+    // A masked underflow is not flagged if the result is exact, but an unmasked one is (Intel SDM
+    // 1, "Numeric Underflow Exception"). So if the guest has unmasked it, each check has to fail.
     x.immediate(AND_I, false, RCX, UNDERFLOW);
     x.shift(SHL, false, RCX, MASKS_SHIFT);
     x.memory(0x09, false, RCX, RSI, Cpu.MXCSR_TRAPS); // or into memory
@@ -238,7 +251,10 @@ final class VectorStubs {
     x.bind(same);
   }
 
-  /** The same for an exit, with the {@link Cpu} in rax. Changes rsi and rcx. */
+  /**
+   * Writes the part of an exit that adds the host's exception flags to the guest's MXCSR, and
+   * restores Java's control bits. It takes the {@link Cpu} in rax, and changes rsi and rcx.
+   */
   static void storeMxcsr(X86Assembler x) {
     x.storeMxcsr(RBP, Context.TEMPORARY);
     x.memory(MOV, false, RSI, RBP, Context.TEMPORARY);

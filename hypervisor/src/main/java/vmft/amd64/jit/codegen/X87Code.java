@@ -21,8 +21,9 @@ import vmft.amd64.jit.memory.X87Loan;
 import vmft.engine.jit.platform.X86Assembler;
 
 /**
- * Translates x87 and MMX. The host executes them during an {@link X87Loan}. Their operands use the
- * TLB, because processors differ in what such an instruction has changed before it faults.
+ * Translates the instructions of x87 and MMX, which the host executes during an {@link X87Loan}.
+ * Their operands always use the TLB, because processors differ in what such an instruction has
+ * changed before it faults. We have only observed that.
  */
 final class X87Code {
   private static final int CODES = RflagsBits.C0 | RflagsBits.C2 | RflagsBits.C3;
@@ -34,8 +35,8 @@ final class X87Code {
   private final X86Assembler x;
 
   /**
-   * The loan that the block has checked for. If Java continues in the block after an exit, it
-   * renews that loan.
+   * The loan for which the block has already checked. If Java continues in the block after an exit,
+   * it renews that loan.
    */
   private X87Loan checked = X87Loan.NONE;
 
@@ -54,7 +55,8 @@ final class X87Code {
         default -> false;
       };
     }
-    // The interpreter has conversions to and from SSE, and what leaves C1 or only some codes open.
+    // The interpreter executes transcendental instructions, conversions to and from SSE, and
+    // instructions that leave C1 or only some of the other condition codes undefined.
     int undefined = op.instruction.getRflagsUndefined() & (CODES | RflagsBits.C1);
     return (undefined == 0 || undefined == CODES) && !op.isTranscendental() && !converts(op);
   }
@@ -72,12 +74,17 @@ final class X87Code {
     };
   }
 
-  /** Other code may lead to the present position, so the next instruction checks the loan again. */
+  /**
+   * Makes the next instruction check the loan again, because other code may lead to the present
+   * position.
+   */
   void forgetLoan() {
     checked = X87Loan.NONE;
   }
 
   /**
+   * Writes an instruction that this class {@link #handles}.
+   *
    * @param live the flags that may be seen after the instruction
    */
   void write(Op op, int live) {
@@ -102,6 +109,10 @@ final class X87Code {
     }
   }
 
+  /**
+   * Writes an exit that asks Java for a loan, unless the block has already checked for one that
+   * covers it.
+   */
   private void require(X87Loan loan) {
     if (!checked.covers(loan)) {
       block.mayExit();
@@ -112,7 +123,7 @@ final class X87Code {
     }
   }
 
-  /** Sets CF unless the present loan covers this one. Changes rax. */
+  /** Writes code that sets CF unless the present loan covers this one. It changes rax. */
   static void compareLoan(X86Assembler x, X87Loan loan) {
     x.memory(MOV, RAX, RBP, Context.CPU);
     x.memoryImmediate(CMP_I, RAX, Cpu.X87_LOAN, loan.ordinal());
@@ -125,6 +136,10 @@ final class X87Code {
     memory.forgetRsi();
   }
 
+  /**
+   * Writes an instruction that the host's unit executes as it is. If it defines condition codes, a
+   * stub keeps them, because later instructions may leave anything there.
+   */
   private void compute(Op op, int live) {
     require(op.isMmx() ? X87Loan.HARMLESS : X87Loan.ARITHMETIC);
     if (op.memory != Op.NONE) {
@@ -136,11 +151,15 @@ final class X87Code {
     block.flags.after(op);
     int modified = op.instruction.getRflagsModified() & ~op.instruction.getRflagsUndefined();
     if ((modified & CODES) != 0) {
-      x.call(block.stubs.x87.keepCodes); // which leaves the flags alone
+      x.call(block.stubs.x87.keepCodes); // this stub leaves the flags alone
       memory.forgetRsi();
     }
   }
 
+  /**
+   * Writes {@code fldcw}. The code exits to the interpreter if the new control word unmasks an
+   * exception.
+   */
   private void loadControl(Op op) {
     require(X87Loan.ARITHMETIC);
     block.mayExit();
@@ -150,7 +169,10 @@ final class X87Code {
     block.exitIf(NOT_EQUAL, Exit.INTERPRET, 0);
   }
 
-  /** Stores ax in the operand, which is in memory or is the guest's ax. */
+  /**
+   * Writes code that stores ax in the instruction's operand, which is 16 bits of memory or the
+   * guest's ax.
+   */
   private void storeWord(Op op) {
     if (op.memory == Op.NONE) {
       x.put(OPERAND_OF_16_BITS);

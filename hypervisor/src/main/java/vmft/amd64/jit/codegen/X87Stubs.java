@@ -32,7 +32,7 @@ final class X87Stubs {
   /** Executes {@code fprem} until the remainder is complete, as {@link X87} does. */
   final int remainder;
 
-  /** The same for {@code fprem1}. */
+  /** Executes {@code fprem1} until the remainder is complete. */
   final int nearestRemainder;
 
   /** Sets eax to the guest's status word. */
@@ -55,6 +55,11 @@ final class X87Stubs {
     loadControl = writeLoadControl();
   }
 
+  /**
+   * Writes a loop around {@code fprem} or {@code fprem1}, and returns its position. C2 is set while
+   * the remainder is partial, and the size of a part depends on the processor (Intel SDM 2,
+   * "FPREM").
+   */
   private int writeRemainder(int opcode) {
     int start = x.position();
     x.load(RSI, X87.MAX_REMAINDER_PARTS + 1);
@@ -68,6 +73,10 @@ final class X87Stubs {
     return start;
   }
 
+  /**
+   * Writes {@link #readStatus}, which takes C0, C2 and C3 from {@link Cpu#X87_CODES} and all other
+   * bits from the host.
+   */
   private int writeReadStatus() {
     int start = x.position();
     x.bytes(0xdf, 0xe0); // fnstsw ax
@@ -98,7 +107,8 @@ final class X87Stubs {
 
   /**
    * Writes the part of an entry or an exit that moves the guest's registers into the host's unit,
-   * or out of it. Storing them also resets the unit for Java.
+   * or out of it, during a loan. Storing them also resets the unit for Java (Intel SDM 2,
+   * "FSAVE/FNSAVE").
    *
    * @param cpu the register that points to the {@link Cpu}
    */

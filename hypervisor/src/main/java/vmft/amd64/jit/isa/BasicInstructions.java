@@ -14,7 +14,10 @@ import vmft.amd64.jit.memory.Access;
 import vmft.amd64.jit.memory.Cpu;
 import vmft.amd64.jit.memory.Fault;
 
-/** Jumps, the stack, divisions, and the other instructions of programs that the host cannot run. */
+/**
+ * Interprets the instructions of programs that the host cannot execute as they are, such as jumps,
+ * pushes, pops and divisions.
+ */
 final class BasicInstructions {
   private final Operands operands;
   private final Cpu cpu;
@@ -28,7 +31,7 @@ final class BasicInstructions {
     this.transfers = transfers;
   }
 
-  /** Returns false for other instructions. */
+  /** Executes an instruction of this class. Returns false for any other. */
   boolean execute(Op op) {
     Instruction i = op.instruction;
     switch (op.mnemonic) {
@@ -102,7 +105,10 @@ final class BasicInstructions {
         cpu.get(Reg.RCX) != 0 && (op.mnemonic == LOOP || holds(op.instruction.getConditionCode())));
   }
 
-  /** A target that is not canonical raises #GP when the hart arrives there. */
+  /**
+   * Executes {@code jmp} or {@code call}. A target that is not canonical raises #GP only when the
+   * hart arrives there.
+   */
   private void jump(Op op) {
     Instruction i = op.instruction;
     if (i.isJmpFarIndirect() || i.isCallFarIndirect()) {
@@ -128,7 +134,10 @@ final class BasicInstructions {
     return SystemInstructions.segment(op.instruction.getOp0Register());
   }
 
-  /** An address with rsp uses its new value. */
+  /**
+   * Executes {@code pop}. A memory operand that uses rsp gets its value after the pop (Intel SDM 2,
+   * "POP").
+   */
   private void pop(Op op) {
     int size = op.instruction.getStackPointerIncrement();
     long value = operands.peek(0, size);
@@ -194,7 +203,8 @@ final class BasicInstructions {
   }
 
   /**
-   * {@code shld} and {@code shrd} with 16 bits. A count beyond 16 rotates the pair, as on Intel's.
+   * Executes {@code shld} or {@code shrd} with 16 bits. The result of a count above 16 is undefined
+   * (Intel SDM 2, "SHLD"). This machine rotates the pair, as Intel's processors are observed to do.
    */
   private void shiftPair(Op op) {
     if (op.memory != Op.NONE) {

@@ -20,38 +20,50 @@ final class Cpuid {
   private static final int HYPERVISOR = 0x4000_0000;
   private static final int EXTENDED = 0x8000_0000;
 
-  /** Family 6, model 0x4f: a Broadwell, the first with these instructions. */
+  /**
+   * The processor's signature: family 6, model 0x4f. That is a Broadwell, the first model with all
+   * these instructions.
+   */
   private static final int SIGNATURE = 0x4_06f1;
 
-  /** FPU, DE, PSE, TSC, MSR, PAE, CX8, APIC, PGE, CMOV, PAT, CLFLUSH, MMX, FXSR, SSE, SSE2, HTT. */
+  /**
+   * The features in edx of leaf 1: FPU, DE, PSE, TSC, MSR, PAE, CX8, APIC, PGE, CMOV, PAT, CLFLUSH,
+   * MMX, FXSR, SSE, SSE2 and HTT.
+   */
   private static final int BASIC = bits(0, 2, 3, 4, 5, 6, 8, 9, 13, 15, 16, 19, 23, 24, 25, 26, 28);
 
   /**
-   * SSE3, PCLMULQDQ, SSSE3, FMA, CX16, SSE4.1, SSE4.2, x2APIC, MOVBE, POPCNT, the deadline timer,
-   * AES, XSAVE, AVX, F16C, and a hypervisor.
+   * The features in ecx of leaf 1: SSE3, PCLMULQDQ, SSSE3, FMA, CX16, SSE4.1, SSE4.2, x2APIC,
+   * MOVBE, POPCNT, the deadline timer, AES, XSAVE, AVX, F16C, and a hypervisor.
    */
   private static final int NEWER =
       bits(0, 1, 9, 12, 13, 19, 20, 21, 22, 23, 24, 25, 26, 28, 29, 31);
 
-  /** FSGSBASE, TSC_ADJUST, BMI1, AVX2, SMEP, BMI2, ERMS, no selectors for x87, and ADX. */
+  /**
+   * The features in ebx of leaf 7: FSGSBASE, TSC_ADJUST, BMI1, AVX2, SMEP, BMI2, ERMS, no selectors
+   * for x87, and ADX.
+   */
   private static final int STRUCTURED = bits(0, 1, 3, 5, 7, 8, 9, 13, 19);
 
   private static final int OSXSAVE = bits(27);
   private static final int RDPID = bits(22);
 
   /**
-   * SERIALIZE, which spares Linux an {@code iret} for each patch of its code; and
-   * ARCH_CAPABILITIES.
+   * The features in edx of leaf 7: SERIALIZE, which spares Linux an {@code iret} for each patch of
+   * its code, and ARCH_CAPABILITIES.
    */
   private static final int FOR_KERNELS = bits(14, 29);
 
   private static final int TIMER_ALWAYS_RUNS = bits(2);
   private static final int INVARIANT_TSC = bits(8);
 
-  /** LAHF, LZCNT and PREFETCHW. */
+  /** The features in ecx of the first extended leaf: LAHF, LZCNT and PREFETCHW. */
   private static final int EXTENDED_NEWER = bits(0, 5, 8);
 
-  /** SYSCALL, NX, pages of 1 GiB, RDTSCP and long mode. */
+  /**
+   * The features in edx of the first extended leaf: SYSCALL, NX, pages of 1 GiB, RDTSCP and long
+   * mode.
+   */
   private static final int EXTENDED_BASIC = bits(11, 20, 26, 27, 29);
 
   /** Logarithm of the harts that a package has room for. */
@@ -69,7 +81,7 @@ final class Cpuid {
     return new int[] {eax, ebx, ecx, edx};
   }
 
-  /** Returns eax, ebx, ecx and edx. */
+  /** Returns the results of {@code cpuid} in eax, ebx, ecx and edx (Intel SDM 2, "CPUID"). */
   static int[] leaf(int leaf, int part, int hart, int harts, Cpu cpu) {
     int osxsave = cpu.has(Reg.CR4, Bits.CR4_OSXSAVE) ? OSXSAVE : 0;
     return switch (leaf) {
@@ -100,13 +112,16 @@ final class Cpuid {
     };
   }
 
-  /** Four characters of a text. */
+  /** Returns the group of four characters with this index in a text, as a register holds them. */
   private static int text(String text, int word) {
     byte[] bytes = Arrays.copyOf(text.getBytes(StandardCharsets.US_ASCII), 48);
     return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(4 * word);
   }
 
-  /** 32 KiB for data and for code, then 256 KiB, and 16 MiB for all harts; each with eight ways. */
+  /**
+   * Describes one cache for leaf 4: 32 KiB each for data and code, then 256 KiB, and 16 MiB that
+   * all harts share. Each has eight ways.
+   */
   private static int[] cache(int number) {
     int[] types = {0x21, 0x22, 0x43, 0x63 | (1 << HART_BITS) - 1 << 14};
     int[] sets = {64, 64, 512, 32_768};

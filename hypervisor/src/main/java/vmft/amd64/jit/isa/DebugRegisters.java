@@ -6,9 +6,9 @@ import vmft.amd64.jit.memory.Cpu;
 import vmft.amd64.jit.memory.Fault;
 import vmft.amd64.jit.memory.Mmu;
 
-/** The guest's own breakpoints and watchpoints, in DR0 to DR3. */
+/** The guest's own breakpoints and watchpoints, in DR0 to DR3 (Intel SDM 3B, "Debug Registers"). */
 final class DebugRegisters implements Mmu.Listener {
-  /** In DR6: the trap is that of a single step. */
+  /** The bit of DR6 that reports a single step. */
   static final int STEPPED = 1 << 14;
 
   private static final int ON_FETCH = 0;
@@ -60,7 +60,7 @@ final class DebugRegisters implements Mmu.Listener {
     }
   }
 
-  /** Returns the bits for DR6 since the last call. */
+  /** Returns the bits for DR6 of the conditions that have been met since the last call. */
   int takeHits() {
     int taken = hits;
     hits = 0;

@@ -1,6 +1,9 @@
 package vmft.amd64.jit.isa;
 
-/** The first eight bytes of an entry of the GDT or the LDT. */
+/**
+ * The first eight bytes of an entry of the GDT, the LDT or the IDT (Intel SDM 3A, "Segment
+ * Descriptors").
+ */
 record Descriptor(long bits) {
   static final long ACCESSED = 1L << 40;
 
@@ -16,7 +19,7 @@ record Descriptor(long bits) {
     return (bits >> bit & 1) != 0;
   }
 
-  /** 16 and more for code and data. */
+  /** Returns the type together with the bit S, so that code and data have 16 and more. */
   int type() {
     return (int) (bits >> 40) & 31;
   }

@@ -15,7 +15,7 @@ record DoubleDouble(double high, double low) {
     return new DoubleDouble(value, 0);
   }
 
-  /** Only for a value well within the range of doubles. */
+  /** Converts a value, which must lie well within the range of doubles. */
   static DoubleDouble of(Real value) {
     int unit = value.magnitude() - 2 * DIGITS;
     BigInteger digits = value.in(unit);
@@ -31,7 +31,7 @@ record DoubleDouble(double high, double low) {
         digits.add(BigInteger.valueOf((long) Math.scalb(low, DIGITS - unit))), unit - DIGITS);
   }
 
-  /** The exact sum. */
+  /** Returns the exact sum of two doubles. */
   private static DoubleDouble sum(double a, double b) {
     double sum = a + b;
     double ofB = sum - a;

@@ -14,13 +14,19 @@ import java.util.Optional;
  * guest gets the same result either way.
  */
 final class Estimates {
-  /** Operands between two to these powers keep all intermediate results normal. */
+  /**
+   * The largest binary exponent of an operand, in either direction. It keeps all intermediate
+   * results normal.
+   */
   private static final int MAX_MAGNITUDE = 200;
 
-  /** Bits that an estimate has right beyond the 64 of a register and one for its rounding. */
+  /**
+   * The number of correct bits that an estimate has beyond the 64 of a register and one for its
+   * rounding.
+   */
   private static final int SPARE_BITS = 20;
 
-  /** A series ends where its terms fall so many bits below its first. */
+  /** The precision of a series: it ends where its terms fall this many bits below its first. */
   private static final int SERIES_BITS = 100;
 
   private static final int EXPONENTIAL_TERMS = 27;
@@ -28,9 +34,10 @@ final class Estimates {
   private static final DoubleDouble PI = DoubleDouble.of(Transcendental.PI);
   private static final DoubleDouble LN2 = DoubleDouble.of(Transcendental.LN2);
 
-  /** By n: 1 / (n + 1)!, and 1 / (2n + 1). */
+  /** The coefficients 1 / (n + 1)! of the exponential series, indexed by n. */
   private static final DoubleDouble[] OF_FACTORIALS = new DoubleDouble[SERIES_BITS];
 
+  /** The coefficients 1 / (2n + 1) of {@link #oddSeries}, indexed by n. */
   private static final DoubleDouble[] OF_ODD_NUMBERS = new DoubleDouble[SERIES_BITS];
 
   static {
@@ -42,7 +49,10 @@ final class Estimates {
 
   private Estimates() {}
 
-  /** A number that rounds as the instruction's result does; empty if there is none. */
+  /**
+   * Returns a number that rounds as the instruction's exact result does, or empty if no estimate is
+   * safe.
+   */
   static Optional<Real> of(int mnemonic, Real st0, Real st1) {
     if (Math.max(Math.abs(st0.magnitude()), Math.abs(st1.magnitude())) > MAX_MAGNITUDE) {
       return Optional.empty();

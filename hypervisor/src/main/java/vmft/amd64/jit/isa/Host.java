@@ -11,6 +11,6 @@ public interface Host {
    */
   void execute(Op op, Cpu cpu);
 
-  /** The memory of the present {@link Context}. */
+  /** Returns the memory of the present {@link Context}, which has the buffer for the operand. */
   ByteBuffer buffers();
 }

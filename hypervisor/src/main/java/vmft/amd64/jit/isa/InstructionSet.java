@@ -24,17 +24,17 @@ import java.util.stream.IntStream;
  * interpreter has the rest of the model, and raises #UD for anything that it does not know.
  */
 public final class InstructionSet {
-  /** Who executes an instruction. */
+  /** The kinds of instructions, by what executes them. */
   public enum Kind {
-    /** Has no effect. */
+    /** The instruction has no effect. */
     NOTHING,
-    /** The host, with general registers only. */
+    /** The host executes it, with general registers only. */
     INTEGER,
-    /** The host, with SSE or AVX. */
+    /** The host executes it, with SSE or AVX. */
     VECTOR,
-    /** The host, with the state of x87 or MMX. */
+    /** The host executes it, with the state of x87 or MMX. */
     X87,
-    /** Java. Generated code has its own versions of the frequent ones. */
+    /** Java executes it. Generated code has its own versions of the frequent ones. */
     INTERPRETED
   }
 
@@ -114,7 +114,10 @@ public final class InstructionSet {
           XCHG,
           XOR);
 
-  /** Hints and fences. The later ones are reserved no-ops on a processor without their feature. */
+  /**
+   * The hints and fences, which do nothing here. The newer ones are reserved no-ops on a processor
+   * without their feature.
+   */
   private static final BitSet NO_EFFECT =
       setOf(
           NOP,
@@ -158,8 +161,9 @@ public final class InstructionSet {
       setOf(CpuidFeature.FPU, CpuidFeature.FPU287, CpuidFeature.FPU387);
 
   /**
-   * Instructions of those features that Java executes: their results differ between processors,
-   * they could fault on the host, or they have addresses that are no plain operand.
+   * The instructions that Java executes although the host has their feature. Their results differ
+   * between processors, or they could fault on the host, or their addresses are not a plain
+   * operand. For example, {@code rcpps} promises only a bound for its error (Intel SDM 2, "RCPPS").
    */
   private static final BitSet EMULATED_IN_JAVA =
       setOf(
@@ -201,7 +205,10 @@ public final class InstructionSet {
           FNDISI,
           FNSETPM);
 
-  /** Processors disagree about these forms with 16 bits. */
+  /**
+   * The forms with 16 bits whose results differ between processors. The manuals leave those of
+   * {@code bswap} and of large shift counts undefined (Intel SDM 2, "BSWAP" and "SHLD").
+   */
   private static final BitSet ODD_CODES =
       setOf(
           Code.BSWAP_R16,
@@ -227,7 +234,7 @@ public final class InstructionSet {
   private static final BitSet ALIGNED_AVX =
       setOf(VMOVAPS, VMOVAPD, VMOVDQA, VMOVNTPS, VMOVNTPD, VMOVNTDQ, VMOVNTDQA);
 
-  /** These use rax without naming it. */
+  /** The instructions that use rax without naming it. */
   private static final BitSet WITH_RAX =
       setOf(
           CBW,
@@ -251,10 +258,16 @@ public final class InstructionSet {
           VPCMPESTRM,
           VPCMPESTRM64);
 
-  /** By iced's code; null until it is first needed. Threads would all store the same. */
+  /**
+   * A cache of kinds, indexed by iced's code. Races are harmless, because all threads would store
+   * the same value.
+   */
   private static final Kind[] KINDS = new Kind[1 << 13];
 
-  /** The mnemonics for {@link #isArithmetic}. Few guests need them, so they are found late. */
+  /**
+   * Holds the mnemonics for {@link #isArithmetic}. Few guests need them, so they are found on first
+   * use.
+   */
   private static final class Arithmetic {
     private static final Pattern NAMES =
         Pattern.compile(
@@ -299,7 +312,7 @@ public final class InstructionSet {
     return set;
   }
 
-  /** The kind of all instructions with the code of this one. */
+  /** Returns the kind of an instruction, which depends only on its code. */
   public static Kind kindOf(Instruction instruction) {
     int code = instruction.getCode();
     if (KINDS[code] == null) {
@@ -365,7 +378,11 @@ public final class InstructionSet {
                         && Register.isMM(instruction.getOpRegister(i)));
   }
 
-  /** The alignment that a memory operand of this size must have, or else #GP is raised. */
+  /**
+   * Returns the alignment that a memory operand of this size must have, or else #GP is raised. Most
+   * SSE instructions need 16 bytes, and most AVX instructions need none (Intel SDM 1, "Memory
+   * Alignment").
+   */
   static int alignment(Instruction instruction, int size) {
     boolean aligned =
         instruction.getEncoding() == EncodingKind.VEX

@@ -44,7 +44,7 @@ public final class Interpreter {
     debug = new DebugRegisters(cpu);
   }
 
-  /** Gives the hart other registers, in the form that a processor would show. */
+  /** Replaces the hart's registers, and brings them into the form that a processor would show. */
   public void load(long[] words) {
     cpu.load(words);
     X87.normalize(cpu);
@@ -61,7 +61,7 @@ public final class Interpreter {
         || operands.checksAlignment();
   }
 
-  // Interrupts and exceptions. Each returns false after a triple fault.
+  // Interrupts and exceptions. The methods that enter a handler return false after a triple fault.
 
   /** Whether an interrupt is pending that the hart allows. */
   public boolean isInterrupted() {
@@ -72,7 +72,10 @@ public final class Interpreter {
     return apic.hasNmi() && cpu.get(Reg.NMI_BLOCKED) == 0;
   }
 
-  /** Only if the hart {@link #isInterrupted}. */
+  /**
+   * Enters the handler of the pending interrupt. The hart must be {@link #isInterrupted
+   * interrupted}.
+   */
   public boolean takeInterrupt() {
     if (takesNmi()) {
       apic.acknowledgeNmi();
@@ -117,14 +120,14 @@ public final class Interpreter {
     dispatch(op);
     cpu.set(Reg.RIP, operands.next);
     if (wasShadowed) {
-      cpu.set(Reg.SHADOW, 0); // or a guest could put interrupts off forever
+      cpu.set(Reg.SHADOW, 0); // otherwise a guest could put interrupts off forever
     }
     if (!debug.areEnabled()) {
-      cpu.replace(Reg.RFLAGS, Bits.RF, 0); // it would only cost a step
+      cpu.replace(Reg.RFLAGS, Bits.RF, 0); // without a breakpoint, RF would only cost a step
     } else if (operands.next == pc && op.instruction.isStringInstruction()) {
       cpu.replace(Reg.RFLAGS, Bits.RF, -1); // a breakpoint applies to the first part only
     } else if (op.mnemonic == Mnemonic.MOV && cpu.get(Reg.SHADOW) != 0) {
-      cpu.replace(Reg.RFLAGS, Bits.RF, -1); // nor to the instruction after mov ss
+      cpu.replace(Reg.RFLAGS, Bits.RF, -1); // a breakpoint is ignored after mov ss
     }
     return trapAfter(op, steps);
   }

@@ -25,10 +25,10 @@ import vmft.amd64.jit.isa.InstructionSet.Kind;
 public final class Op {
   public static final int MAX_BYTES = 15;
 
-  /** In place of an operand's number. */
+  /** The operand number that stands for no operand. */
   public static final int NONE = -1;
 
-  /** By iced's bits for the status flags: those of RFLAGS. */
+  /** The status flags as bits of RFLAGS, indexed by iced's bits for them. */
   private static final int[] STATUS_FLAGS =
       IntStream.range(0, 64)
           .map(
@@ -49,21 +49,30 @@ public final class Op {
   /** The number of the operand in memory, or {@link #NONE}. */
   public final int memory;
 
-  /** Its size in bytes. */
+  /** The size of the memory operand in bytes. */
   public final int size;
 
-  /** By {@link #form}: {@link #accesses} plus {@link #KNOWN}. Threads would all store the same. */
+  /**
+   * A cache of {@link #accesses}, indexed by {@link #form}. An entry has the bit {@link #KNOWN}
+   * once it is filled. Races are harmless, because all threads would store the same value.
+   */
   private static final int[] ACCESSES = new int[1 << 15];
 
   private static final int KNOWN = 1 << 31;
 
-  /** Whether it names one of ah to bh, which exclude the registers from r8 on. */
+  /**
+   * Whether the instruction names one of ah to bh. It then cannot have a REX prefix, and so cannot
+   * name r8 and above.
+   */
   public final boolean namesHighByte;
 
-  /** Four bits for each operand, with iced's {@code OpAccess}. Only if the host executes it. */
+  /**
+   * How the instruction accesses its operands: four bits for each, with iced's {@code OpAccess}. It
+   * is 0 unless the host executes the instruction.
+   */
   private final int accesses;
 
-  /** Null for other instructions. */
+  /** The kind of shift or rotation, or null for other instructions. */
   private final Shift shift;
 
   private final int flagsWritten;
@@ -93,7 +102,8 @@ public final class Op {
   }
 
   /**
-   * What decides how it accesses its operands. {@code xor} reads no register that it names twice.
+   * Returns a key for all that decides how the instruction accesses its operands. That includes
+   * whether it names a register twice, because {@code xor} then does not read it.
    */
   private int form() {
     boolean namesTwice =
@@ -102,7 +112,10 @@ public final class Op {
     return instruction.getCode() << 2 | (memory == NONE ? 0 : 1) | (namesTwice ? 2 : 0);
   }
 
-  /** iced takes longer for this than for decoding. Only general registers and memory are exact. */
+  /**
+   * Returns {@link #accesses} from the cache, because iced takes longer for them than for decoding.
+   * The result is exact only for general registers and memory.
+   */
   private int findAccesses(InstructionInfoFactory infos) {
     int form = form();
     if (ACCESSES[form] == 0) {
@@ -119,7 +132,7 @@ public final class Op {
     return ACCESSES[form];
   }
 
-  /** The instruction's flags as bits of RFLAGS, from those of iced. */
+  /** Converts iced's bits for the status flags to those of RFLAGS. */
   public static int statusFlags(int icedBits) {
     return STATUS_FLAGS[icedBits & 63];
   }
@@ -137,14 +150,17 @@ public final class Op {
     return access >= OpAccess.WRITE && access <= OpAccess.READ_COND_WRITE;
   }
 
-  /** Whether the old value of an operand does not matter. */
+  /**
+   * Whether the old value of an operand does not matter. It does for {@code bsf} and {@code bsr},
+   * which keep it if their source is 0 (AMD APM 3, "BSF").
+   */
   public boolean overwrites(int operand) {
     return access(operand) == OpAccess.WRITE
         && mnemonic != Mnemonic.BSF
         && mnemonic != Mnemonic.BSR;
   }
 
-  /** Size of a register or memory operand in bytes. */
+  /** Returns the size of a register or memory operand in bytes. */
   public int sizeOf(int operand) {
     return operand == memory ? size : Register.getSize(instruction.getOpRegister(operand));
   }
@@ -157,7 +173,7 @@ public final class Op {
     return InstructionSet.impliesRax(instruction);
   }
 
-  /** Whether the address has 32 bits. */
+  /** Whether the memory operand's address has 32 bits instead of 64. */
   public boolean hasShortAddress() {
     int base = instruction.getMemoryBase();
     int index = instruction.getMemoryIndex();
@@ -167,7 +183,10 @@ public final class Op {
         || base == Register.NONE && instruction.getMemoryDisplSize() == Integer.BYTES;
   }
 
-  /** Whether a register chooses a bit that may lie far from the memory operand. */
+  /**
+   * Whether this is a bit test in memory whose bit number is in a register. That bit may lie far
+   * from the memory operand.
+   */
   public boolean addressesBit() {
     return memory == 0
         && switch (mnemonic) {
@@ -218,17 +237,17 @@ public final class Op {
     return instruction.isVsib() && instruction.getEncoding() == EncodingKind.VEX;
   }
 
-  /** The number of elements that a gather loads. */
+  /** Returns the number of elements that a gather loads. */
   public int gathered() {
     return Math.min(sizeOf(0) / size, Register.getSize(instruction.getMemoryIndex()) / indexSize());
   }
 
-  /** The size in bytes of each index of a gather. */
+  /** Returns the size in bytes of each index of a gather. */
   public int indexSize() {
     return instruction.isVsib64() ? Long.BYTES : Integer.BYTES;
   }
 
-  /** Whether a run can stop after it, wherever it leads. */
+  /** Whether a run can stop after the instruction, wherever it leads. */
   public boolean isAlwaysAStop() {
     return mnemonic == Mnemonic.CALL
         || mnemonic == Mnemonic.RET
@@ -243,7 +262,10 @@ public final class Op {
     return shift != null;
   }
 
-  /** Whether the count in cl decides which flags it changes. */
+  /**
+   * Whether this is a shift or rotation by cl, whose flags depend on a count that is known only at
+   * run time.
+   */
   public boolean shiftsByCl() {
     return isShift() && instruction.getOpKind(instruction.getOpCount() - 1) == OpKind.REGISTER;
   }
@@ -258,22 +280,23 @@ public final class Op {
         : statusFlags(instruction.getRflagsRead());
   }
 
-  /** The flags whose old value is certain to be lost. */
+  /** Returns the flags whose old value is certain to be lost. */
   public int flagsWritten() {
     return flagsWritten;
   }
 
   /**
-   * The flags that processors set as they like. This machine clears them.
+   * Returns the flags that the manuals leave undefined, and that this machine clears.
    *
-   * @param cl matters only if it {@link #shiftsByCl}
+   * @param cl matters only if the instruction {@link #shiftsByCl}
    */
   public int flagsUndefined(int cl) {
     if (isShift()) {
       return shift.undefined(sizeOf(0), shiftsByCl() ? cl : constantCount());
     }
     return switch (mnemonic) {
-      // Only AF, which all processors clear. The self-test checks that.
+      // These leave only AF undefined (Intel SDM 2, "AND"). We have observed that processors clear
+      // it, and the self-test checks that.
       case Mnemonic.AND, Mnemonic.OR, Mnemonic.XOR, Mnemonic.TEST -> 0;
       default -> statusFlags(instruction.getRflagsUndefined());
     };

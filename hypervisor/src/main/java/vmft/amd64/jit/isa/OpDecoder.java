@@ -20,12 +20,13 @@ public final class OpDecoder {
   private final Ram ram;
   private final InstructionInfoFactory infos = new InstructionInfoFactory();
 
-  // Of the present instruction: its place, the bytes that it may have there, and its next byte
+  // These describe the instruction that is being decoded: its physical address, the bytes up to the
+  // end of its page, and the index of its next byte.
   private long start;
   private int room;
   private int position;
 
-  /** The page in which it continues, or {@link #NOWHERE}. */
+  /** The physical address of the page in which that instruction continues, or {@link #NOWHERE}. */
   private long rest;
 
   private final Decoder decoder =
@@ -40,7 +41,10 @@ public final class OpDecoder {
             }
           });
 
-  /** By a hash of the physical address. An entry counts only if RAM still has its bytes. */
+  /**
+   * A cache of instructions, indexed by a hash of their physical address. An entry counts only if
+   * RAM still has its bytes.
+   */
   private final Known[] known = new Known[CACHED];
 
   public OpDecoder(Ram ram) {
@@ -62,12 +66,17 @@ public final class OpDecoder {
     return (int) ram.read(physical, 1);
   }
 
-  /** The instruction at an address in RAM; null if it continues in the next page. */
+  /**
+   * Decodes the instruction at an address in RAM. Returns null if it continues in the next page.
+   */
   public Op decode(long physical) {
     return decodeAcross(physical, NOWHERE);
   }
 
-  /** As {@link #decode}, for instructions that the interpreter may meet again. */
+  /**
+   * Decodes as {@link #decode} does, but through a cache, for instructions that the interpreter may
+   * meet again.
+   */
   public Op decodeOften(long physical) {
     int slot = (int) (physical ^ physical >> 12) & CACHED - 1;
     Known entry = known[slot];
@@ -92,9 +101,9 @@ public final class OpDecoder {
   }
 
   /**
-   * Decodes an instruction in two pages.
+   * Decodes an instruction that may cross into another page.
    *
-   * @param second the start of the second one
+   * @param second the physical address of that page
    */
   public Op decodeAcross(long physical, long second) {
     start = physical;

@@ -15,7 +15,7 @@ final class Operands {
   final Cpu cpu;
   final Mmu mmu;
 
-  /** Where the hart continues after the present instruction. */
+  /** The address at which the hart continues after the present instruction. */
   long next;
 
   Operands(Cpu cpu, Mmu mmu) {
@@ -23,7 +23,7 @@ final class Operands {
     this.mmu = mmu;
   }
 
-  /** Ones in so many bytes. */
+  /** Returns a mask with ones in the low {@code size} bytes. */
   static long mask(int size) {
     return -1L >>> Long.SIZE - 8 * size;
   }
@@ -36,7 +36,7 @@ final class Operands {
     return register >= Register.AH && register <= Register.BH ? 8 : 0;
   }
 
-  /** A general register by iced's name, zero-extended. */
+  /** Returns the general register with this name in iced, zero-extended. */
   long register(int register) {
     return cpu.word(Register.getFullRegister(register) - Register.RAX) >>> shiftOf(register)
         & mask(Register.getSize(register));
@@ -50,7 +50,10 @@ final class Operands {
         value);
   }
 
-  /** Writes the low bytes of a general register, as an instruction of that size does. */
+  /**
+   * Writes the low bytes of a general register, as an instruction of that size does. Writing four
+   * bytes clears the upper half (Intel SDM 1, "General-Purpose Registers in 64-Bit Mode").
+   */
   void setRegister(Reg register, int size, long value) {
     set(register.ordinal(), size, 0, value);
   }
@@ -60,7 +63,7 @@ final class Operands {
     cpu.setWord(number, kept | (value & mask(size)) << shift);
   }
 
-  /** The pair edx:eax. */
+  /** Returns the register pair edx:eax as one number. */
   long pair() {
     return cpu.get(Reg.RDX) << 32 | cpu.get(Reg.RAX) & mask(Integer.BYTES);
   }
@@ -70,7 +73,7 @@ final class Operands {
     setRegister(Reg.RDX, Integer.BYTES, value >>> 32);
   }
 
-  /** An operand of up to eight bytes. */
+  /** Returns the value of an operand of up to eight bytes. */
   long get(Op op, int operand) {
     return switch (op.instruction.getOpKind(operand)) {
       case OpKind.REGISTER -> register(op.instruction.getOpRegister(operand));
@@ -89,14 +92,16 @@ final class Operands {
 
   // Addresses
 
-  /** What {@code lea} computes. */
+  /** Returns the effective address of the memory operand, as {@code lea} computes it. */
   long offset(Op op) {
     int index = op.instruction.getMemoryIndex();
     return offset(op, index == Register.NONE ? 0 : register(index), 0);
   }
 
   /**
-   * @param distance added before an address of 32 bits wraps around
+   * Returns the effective address with another value for the index.
+   *
+   * @param distance is added before an address of 32 bits wraps around
    */
   long offset(Op op, long index, long distance) {
     Instruction i = op.instruction;
@@ -117,7 +122,7 @@ final class Operands {
     };
   }
 
-  /** The linear address of the memory operand. */
+  /** Returns the linear address of the memory operand. */
   long address(Op op) {
     long address = offset(op);
     if (op.addressesBit()) {
@@ -128,13 +133,17 @@ final class Operands {
     return linear(op, address);
   }
 
-  /** As {@link #address}, but first raises #GP unless it is a multiple of a power of two. */
+  /** Returns the {@link #address}, but first raises #GP unless it has this alignment. */
   long alignedAddress(Op op, int alignment) {
     Fault.require((offset(op) + segmentBase(op) & alignment - 1) == 0);
     return address(op);
   }
 
-  /** Adds the segment's base. The prefixes for CS, DS, ES and SS have no effect at all. */
+  /**
+   * Adds the segment's base to an offset. In 64-bit mode, the prefixes for CS, DS, ES and SS have
+   * no effect. An address from rsp or rbp that is not canonical raises #SS (Intel SDM 1, "Canonical
+   * Addressing").
+   */
   long linear(Op op, long offset) {
     int prefix = op.instruction.getSegmentPrefix();
     int base = op.instruction.getMemoryBase();
@@ -175,7 +184,7 @@ final class Operands {
     return read(inStack(address), size);
   }
 
-  /** Returns the new stack pointer. */
+  /** Stores a value below a stack pointer, and returns the new pointer. It changes no register. */
   long pushAt(long pointer, int size, long value) {
     write(inStack(pointer - size), size, value);
     return pointer - size;
@@ -185,7 +194,7 @@ final class Operands {
     cpu.set(Reg.RSP, pushAt(cpu.get(Reg.RSP), size, value));
   }
 
-  /** The element so many places below the top. */
+  /** Reads the stack's element with this index, where the top has index 0. */
   long peek(int place, int size) {
     return readStack(cpu.get(Reg.RSP) + (long) place * size, size);
   }
@@ -200,7 +209,7 @@ final class Operands {
     return cpu.has(Reg.RFLAGS, bit);
   }
 
-  /** ZF, SF and PF of a result. */
+  /** Returns ZF, SF and PF for a result of this size. */
   static int resultFlags(long result, int size) {
     return (signed(result, size) == 0 ? Bits.ZF : 0)
         | (signed(result, size) < 0 ? Bits.SF : 0)

@@ -4,9 +4,14 @@ import vmft.amd64.Amd64Bus;
 import vmft.amd64.Reg;
 import vmft.amd64.jit.memory.Fault;
 
-/** The I/O ports, and who may use them. */
+/**
+ * Reads and writes I/O ports, and checks a program's permission (Intel SDM 1, "I/O Permission Bit
+ * Map").
+ */
 final class Ports {
-  /** Offset in the task state segment of the offset of its bitmap of forbidden ports. */
+  /**
+   * The offset of the field in the task state segment that locates the bitmap of forbidden ports.
+   */
   private static final int BITMAP_POINTER = 102;
 
   private final Operands operands;

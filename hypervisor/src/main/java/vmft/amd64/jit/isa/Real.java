@@ -4,10 +4,13 @@ import java.math.BigInteger;
 
 /** A number with a long significand, for results that have to be equal on every host. */
 record Real(BigInteger significand, int exponent) {
-  /** Reducing an angle of up to 2^63 loses 63 bits, and as many again near a multiple of pi. */
+  /**
+   * The length of the significand in bits. Reducing an angle of up to 2^63 loses 63 bits, and as
+   * many again near a multiple of pi.
+   */
   private static final int BITS = 256;
 
-  /** A series ends where its terms fall so many bits below its sum. */
+  /** The precision of a series: it ends where its terms fall this many bits below its sum. */
   static final int SERIES_BITS = 100;
 
   static final Real ONE = of(1);
@@ -26,7 +29,7 @@ record Real(BigInteger significand, int exponent) {
     return significand.signum();
   }
 
-  /** The magnitude is below 2 to this power, and at least half of that. */
+  /** Returns the least n for which the absolute value is below 2^n. */
   int magnitude() {
     return signum() == 0 ? Integer.MIN_VALUE / 2 : significand.abs().bitLength() + exponent;
   }
@@ -48,7 +51,7 @@ record Real(BigInteger significand, int exponent) {
     return signum() == 0 ? other : new Real(in(unit).add(other.in(unit)), unit);
   }
 
-  /** In multiples of a power of two, rounded down. */
+  /** Returns the value in multiples of {@code 2^unit}, rounded down. */
   BigInteger in(int unit) {
     return significand.shiftLeft(exponent - unit);
   }

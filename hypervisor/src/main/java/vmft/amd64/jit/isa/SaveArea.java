@@ -12,20 +12,21 @@ import vmft.amd64.jit.memory.Cpu;
 import vmft.amd64.jit.memory.Fault;
 
 /**
- * {@code fxsave}, {@code xsave} and their inverses. The image depends only on the registers: every
- * saved component counts as in use.
+ * Interprets {@code fxsave}, {@code xsave} and their inverses (Intel SDM 1, "Managing State Using
+ * the XSAVE Feature Set"). A processor may report a component in its initial state as not in use.
+ * Here every saved component counts as in use, so the image depends only on the registers.
  */
 final class SaveArea {
   static final int LEGACY_BYTES = 512;
   static final int UPPER_HALVES = LEGACY_BYTES + 64;
   static final int BYTES = UPPER_HALVES + 256;
 
-  // Components
+  // These are the bits of the state components.
   private static final int X87_STATE = 1;
   private static final int SSE = 2;
   private static final int AVX = 4;
 
-  // Offsets
+  // These are offsets in the area.
   private static final int STATUS_WORD = 2;
   private static final int TAGS = 4;
   private static final int MXCSR = 24;
@@ -44,7 +45,7 @@ final class SaveArea {
     this.cpu = operands.cpu;
   }
 
-  /** Returns false for other instructions. */
+  /** Executes an instruction of this class. Returns false for any other. */
   boolean execute(Op op) {
     boolean isExtended;
     switch (op.mnemonic) {
@@ -97,7 +98,9 @@ final class SaveArea {
   }
 
   /**
-   * @param half counts the halves of the vector registers
+   * Returns the component that holds one half of a vector register.
+   *
+   * @param half twice the register's number, plus 1 for its upper half
    */
   private static int componentOf(int half) {
     return half % 2 == 0 ? SSE : AVX;
@@ -114,7 +117,7 @@ final class SaveArea {
     return (int) inUse;
   }
 
-  /** Components that are not in use get their initial values. */
+  /** Loads these components from the area. Those that are not in use get their initial values. */
   private void restore(int components, int inUse) {
     if ((components & (SSE | AVX)) != 0) {
       Vectors.setMxcsr(cpu, Integer.toUnsignedLong(area.getInt(MXCSR)));

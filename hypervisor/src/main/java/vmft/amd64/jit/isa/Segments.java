@@ -9,8 +9,8 @@ import vmft.amd64.jit.memory.Fault;
 import vmft.amd64.jit.memory.Mmu;
 
 /**
- * Selectors and their descriptors. A transfer through a call gate raises #GP. So does one to code
- * that is not 64-bit code, unless it leads to a {@link Trampoline}.
+ * Loads and checks selectors and their descriptors. A transfer through a call gate raises #GP. So
+ * does one to code that is not 64-bit code, unless it leads to a {@link Trampoline}.
  */
 final class Segments {
   private static final int IN_LDT = 4;
@@ -47,7 +47,10 @@ final class Segments {
     return new Descriptor(mmu.readSystem(addressOf(selector), Long.BYTES));
   }
 
-  /** The last checks before a descriptor is loaded. */
+  /**
+   * Checks that a descriptor is present, and sets its accessed bit. These are the last steps before
+   * it is loaded.
+   */
   private void use(int selector, Descriptor descriptor, int ifAbsent) {
     Fault.require(descriptor.isPresent(), ifAbsent, selector & ~3);
     if ((descriptor.bits() & Descriptor.ACCESSED) == 0) {
@@ -109,7 +112,7 @@ final class Segments {
     return descriptor.isConforming() ? cpu.ring() : descriptor.ring();
   }
 
-  /** {@code lldt}, or {@code ltr}. Base and limit follow the selector among the registers. */
+  /** Executes {@code lldt} or {@code ltr}. In {@link Reg}, base and limit follow the selector. */
   void loadSystem(Reg segment, int selector) {
     long base = 0;
     long limit = 0;
@@ -131,7 +134,7 @@ final class Segments {
     cpu.set(segment.plus(2), limit);
   }
 
-  /** {@code lar}, {@code lsl}, {@code verr} and {@code verw}. */
+  /** Executes {@code lar}, {@code lsl}, {@code verr} or {@code verw}. */
   void inspect(Op op) {
     int selector = (int) operands.get(op, op.instruction.getOpCount() - 1) & 0xffff;
     Descriptor found =

@@ -4,14 +4,15 @@ import com.github.icedland.iced.x86.Mnemonic;
 import vmft.amd64.Bits;
 
 /**
- * The kinds of shifts and rotations, which differ in the flags that their count leaves undefined.
+ * The kinds of shifts and rotations, which differ in the flags that their count leaves undefined
+ * (Intel SDM 2, "SAL/SAR/SHL/SHR" and "RCL/RCR/ROL/ROR").
  */
 public enum Shift {
   LOGICAL,
   ARITHMETIC,
   ROTATION;
 
-  /** Null for other instructions. */
+  /** Returns the kind of an instruction, or null if it is neither a shift nor a rotation. */
   public static Shift of(int mnemonic) {
     return switch (mnemonic) {
       case Mnemonic.SAL, Mnemonic.SHL, Mnemonic.SHR, Mnemonic.SHLD, Mnemonic.SHRD -> LOGICAL;
@@ -26,12 +27,15 @@ public enum Shift {
   }
 
   /**
-   * @param size of the operand in bytes
+   * Returns the flags that a shift by this count changes.
+   *
+   * @param size the operand's size in bytes
    */
   int written(int size, int count) {
     return masked(size, count) == 0 ? 0 : this == ROTATION ? Bits.CF | Bits.OF : Bits.STATUS;
   }
 
+  /** Returns the flags that a shift by this count leaves undefined. */
   public int undefined(int size, int count) {
     int bits = masked(size, count);
     int undefined =

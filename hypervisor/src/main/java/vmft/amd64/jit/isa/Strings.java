@@ -100,7 +100,11 @@ final class Strings {
     }
   }
 
-  /** Intel's processors do this first, so also for a count of 0 and before a fault. */
+  /**
+   * Clears the upper halves of the registers of a repeated instruction with 32-bit addresses. We
+   * have observed that Intel's processors do this first, so also for a count of 0 and before a
+   * fault.
+   */
   private void clearUpperHalves(Work work) {
     operands.setRegister(Reg.RCX, Integer.BYTES, cpu.get(Reg.RCX));
     if (work == Work.MOVE || work == Work.STORE) {
@@ -117,13 +121,16 @@ final class Strings {
     }
   }
 
-  /** The elements that lie in the page of the first one; at least that one. */
+  /** Returns the number of elements that lie in the page of the first one, and at least 1. */
   private static int fitting(long address, int step) {
     int room = Mmu.room(address);
     return room < Math.abs(step) ? 1 : step > 0 ? room / step : (Mmu.PAGE - room) / -step + 1;
   }
 
-  /** Returns false if the elements have to go one by one. */
+  /**
+   * Moves or stores all elements in one step. Returns false if they have to go one by one, as for
+   * devices and overlapping ranges.
+   */
   private boolean moveAtOnce(Work work, long source, long destination, int number, int step) {
     if (work != Work.MOVE && work != Work.STORE || operands.checksAlignment()) {
       return false;

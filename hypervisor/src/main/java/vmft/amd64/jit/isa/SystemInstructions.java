@@ -13,7 +13,9 @@ import vmft.amd64.jit.memory.Access;
 import vmft.amd64.jit.memory.Cpu;
 import vmft.amd64.jit.memory.Fault;
 
-/** The instructions for kernels, and those that show the state of the system to programs. */
+/**
+ * Interprets the instructions for kernels, and those that show the state of the system to programs.
+ */
 final class SystemInstructions {
   private final Operands operands;
   private final Cpu cpu;
@@ -34,12 +36,12 @@ final class SystemInstructions {
     registers = new SystemRegisters(cpu, wiring.apic(), wiring.clock());
   }
 
-  /** The register for iced's name of a segment. */
+  /** Returns the register for iced's name of a segment. */
   static Reg segment(int register) {
     return Reg.ES.plus(register - Register.ES);
   }
 
-  /** Returns false for other instructions. */
+  /** Executes an instruction of this class. Returns false for any other. */
   boolean execute(Op op) {
     switch (op.mnemonic) {
       case MOV -> move(op);
@@ -194,7 +196,10 @@ final class SystemInstructions {
     operands.set(op, 0, offset);
   }
 
-  /** The limit follows the base among the registers, and precedes it in memory. */
+  /**
+   * Executes {@code lgdt} or {@code lidt}. The limit follows the base in {@link Reg}, but precedes
+   * it in memory.
+   */
   private void loadTable(Op op, Reg base) {
     long limit = operands.mmu.read(operands.address(op), 2);
     long address = operands.mmu.read(operands.address(op) + 2, Long.BYTES);

@@ -9,7 +9,10 @@ import vmft.amd64.Reg;
 import vmft.amd64.jit.memory.Cpu;
 import vmft.amd64.jit.memory.Fault;
 
-/** Control registers, debug registers and MSRs. A write that would leave 64-bit mode raises #GP. */
+/**
+ * Reads and writes control registers, debug registers and MSRs. A write that would leave 64-bit
+ * mode raises #GP.
+ */
 final class SystemRegisters {
   private static final long CR0_WRITABLE = 0xe005_002fL;
   private static final long CR0_REQUIRED = Bits.CR0_PE | Bits.CR0_PG;
@@ -20,7 +23,10 @@ final class SystemRegisters {
   /** DR7.GD makes each access to a debug register fault. DR6.BD, the same bit, reports that. */
   private static final long GENERAL_DETECT = 1 << 13;
 
-  /** CR4.DE, with which DR4 and DR5 are no other names for DR6 and DR7. */
+  /**
+   * The bit CR4.DE. While it is clear, DR4 and DR5 are aliases of DR6 and DR7 (Intel SDM 3B, "Debug
+   * Registers DR4 and DR5").
+   */
   private static final long DEBUG_EXTENSIONS = 1 << 3;
 
   private static final int TSC = 0x10;
@@ -43,6 +49,8 @@ final class SystemRegisters {
   private final LongSupplier clock;
 
   /**
+   * Creates the registers of one hart.
+   *
    * @param clock guest time in ticks; the engine records each reading
    */
   SystemRegisters(Cpu cpu, LocalApic apic, LongSupplier clock) {
@@ -55,7 +63,10 @@ final class SystemRegisters {
     return clock.getAsLong() * LocalApic.CYCLES_PER_TICK + cpu.get(Reg.TSC_ADJUST);
   }
 
-  /** A control or debug register that an instruction accesses, by iced's name. */
+  /**
+   * Returns the control or debug register with this name in iced, or raises the fault of an access
+   * to it.
+   */
   private Reg named(int register) {
     Fault.requireDefined(
         register != Register.DR4 && register != Register.DR5
@@ -96,7 +107,7 @@ final class SystemRegisters {
     cpu.set(register, accepted(register, value));
   }
 
-  /** What a register has after a write, unless that raises #GP. */
+  /** Returns the value that a register has after a write, or raises #GP for an invalid value. */
   long accepted(Reg target, long value) {
     Fault.require(
         switch (target) {
@@ -117,7 +128,7 @@ final class SystemRegisters {
     };
   }
 
-  /** The register that is this MSR, or null. */
+  /** Returns the register that stores this MSR, or null. */
   private static Reg stored(int msr) {
     return switch (msr) {
       case 0x3b -> Reg.TSC_ADJUST;

@@ -155,14 +155,17 @@ final class Trampoline {
     written.put(target, isShort ? get(target) & ~0xffffL | value & 0xffff : value & WORD);
   }
 
-  /** Sets the flags for a result that has been computed with 64 bits. */
+  /**
+   * Sets the flags for a 32-bit result that has been computed with 64 bits, and returns that
+   * result.
+   */
   private long result(long value) {
     zero = (value & WORD) == 0;
     carry = (value & ~WORD) != 0;
     return value;
   }
 
-  /** Returns the mask of the bit. */
+  /** Copies the bit that the instruction tests to the carry flag, and returns its mask. */
   private long testBit() {
     long bit = 1L << (operand(1) & Integer.SIZE - 1);
     carry = (operand(0) & bit) != 0;

@@ -28,10 +28,16 @@ record Transcendental(List<Real> results) {
   private static final int DOWN = 1;
   private static final int UP = 2;
 
-  /** Brings the exponent back into its range, for the handler of an unmasked exception. */
+  /**
+   * The amount by which the exponent is brought back into its range for the handler of an unmasked
+   * overflow or underflow (Intel SDM 1, "Numeric Underflow Exception").
+   */
   private static final int WRAP = 3 << 13;
 
-  /** Bits that count beyond the significand. Those after them are noise of the series. */
+  /**
+   * The number of bits beyond the significand that count for rounding. Those after them are noise
+   * of the series.
+   */
   private static final int GUARD_BITS = 24;
 
   static final Real PI =
@@ -47,7 +53,10 @@ record Transcendental(List<Real> results) {
     };
   }
 
-  /** Empty for other instructions, and for operands whose results the manuals define. */
+  /**
+   * Computes the results for the hart's present operands. Returns empty for other instructions, and
+   * for operands whose results the manuals define.
+   */
   static Optional<Transcendental> of(int mnemonic, Cpu cpu) {
     boolean isBinary = mnemonic == FYL2X || mnemonic == FYL2XP1 || mnemonic == FPATAN;
     boolean pushes = mnemonic == FPTAN || mnemonic == FSINCOS;
@@ -64,7 +73,7 @@ record Transcendental(List<Real> results) {
     return results.isEmpty() ? Optional.empty() : Optional.of(new Transcendental(results));
   }
 
-  /** The results for st0 and st1; none where the manuals define them. */
+  /** Returns the results for st0 and st1, or none where the manuals define them. */
   static List<Real> bySeries(int mnemonic, Real x, Real y) {
     boolean isAngle = x.magnitude() <= 63;
     return switch (mnemonic) {
@@ -85,7 +94,10 @@ record Transcendental(List<Real> results) {
     return cpu.has(Reg.FTW, 1L << ((cpu.get(Reg.FSW) >> 11) + place & 7));
   }
 
-  /** A register of the stack; null unless it holds a finite number other than 0. */
+  /**
+   * Returns the value of a register of the stack, or null unless it holds a finite number other
+   * than 0.
+   */
   private static Real ordinary(Cpu cpu, int place) {
     long significand = cpu.word(Amd64State.X87 + 2 * place);
     int high = (int) cpu.word(Amd64State.X87 + 2 * place + 1);
@@ -103,7 +115,7 @@ record Transcendental(List<Real> results) {
 
   // Series
 
-  /** The sum of terms, of which each follows from the one before and its own number. */
+  /** Sums a series in which each term follows from the one before and from its own index. */
   private static Real sum(Real first, BiFunction<Real, Integer, Real> next) {
     Real sum = first;
     Real term = first;
@@ -139,7 +151,7 @@ record Transcendental(List<Real> results) {
     return oddSeries(z, z.times(z)).timesTwoTo(1).over(LN2);
   }
 
-  /** The angle of a point that lies on no axis. */
+  /** Returns the angle of a point that lies on no axis. */
   private static Real angle(Real x, Real y) {
     Real angle = arctangent(y.over(x).abs());
     angle = x.signum() < 0 ? PI.minus(angle) : angle;
@@ -156,7 +168,7 @@ record Transcendental(List<Real> results) {
     return isNearOne ? angle.plus(PI.timesTwoTo(-2)) : angle;
   }
 
-  /** The sine of an angle plus so many right angles. */
+  /** Returns the sine of an angle plus a number of right angles. */
   private static Real sine(Real x, int rightAngles) {
     BigInteger nearest = x.over(PI).timesTwoTo(2).in(0).add(BigInteger.ONE).shiftRight(1);
     Real rest = x.minus(new Real(nearest, -1).times(PI));
@@ -173,6 +185,8 @@ record Transcendental(List<Real> results) {
   // Rounding
 
   /**
+   * Replaces the host's results in the hart's registers, and sets their flags in the status word.
+   *
    * @param before the status word before the instruction
    */
   void replaceResults(Cpu cpu, long before) {

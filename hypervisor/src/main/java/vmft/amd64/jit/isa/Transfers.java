@@ -39,8 +39,8 @@ final class Transfers {
   }
 
   /**
-   * Enters the handler of an exception, or that of a fault on the way there. Returns false after a
-   * triple fault.
+   * Enters the handler of an exception, or that of a fault on the way there (Intel SDM 3A, "Double
+   * Fault Exception"). Returns false after a triple fault.
    */
   boolean raise(Fault first) {
     for (Fault fault = first; ; ) {
@@ -74,7 +74,7 @@ final class Transfers {
     return fault.vector == Fault.PAGE ? fault : new Fault(fault.vector, fault.code | EXTERNAL, 0);
   }
 
-  /** As {@link #raise}, for an interrupt. */
+  /** Enters the handler of an interrupt. Returns false after a triple fault. */
   boolean interrupt(int vector) {
     try {
       enter(vector, false, 0, -1);
@@ -85,7 +85,7 @@ final class Transfers {
   }
 
   /**
-   * Enters a handler for an instruction, which the handler returns after.
+   * Enters a handler for {@code int} and its kin. The handler returns to the next instruction.
    *
    * @param checksRing whether the gate has to be open for the present ring
    */
@@ -101,7 +101,10 @@ final class Transfers {
   }
 
   /**
-   * @param code negative for no error code
+   * Pushes a frame, and enters the handler of a vector (Intel SDM 3A, "Exception and Interrupt
+   * Handling in 64-bit Mode").
+   *
+   * @param code the error code, or negative for none
    */
   private void enter(int vector, boolean checksRing, int addedFlags, int code) {
     int gateCode = vector << 3 | IN_IDT;
@@ -153,6 +156,8 @@ final class Transfers {
   }
 
   /**
+   * Returns the stack pointer for a handler that runs in a ring.
+   *
    * @param ownStack the gate's entry in the table of interrupt stacks; 0 for none
    */
   private long stackOfHandler(int ring, int ownStack) {
@@ -169,7 +174,9 @@ final class Transfers {
   }
 
   /**
-   * @param size of the frame's elements in bytes
+   * Executes {@code iret}.
+   *
+   * @param size the size of the frame's elements in bytes
    */
   void returnFromInterrupt(int size) {
     Fault.require(!operands.flag(Bits.NT));
@@ -185,7 +192,10 @@ final class Transfers {
     arrive(code, target, stack, pointer);
   }
 
-  /** Sets those of some flags that the present ring may change. */
+  /**
+   * Copies the bits {@code some} from a value to RFLAGS, except those that the present ring may not
+   * change.
+   */
   void setFlags(long flags, int size, int some) {
     int kept = (cpu.ring() == 0 ? 0 : Bits.IOPL) | (operands.hasIoPrivilege() ? 0 : Bits.IF);
     cpu.replace(Reg.RFLAGS, some & ~kept & Operands.mask(size), flags);
@@ -205,7 +215,9 @@ final class Transfers {
   }
 
   /**
-   * @param arguments bytes that it removes from the stack
+   * Executes a far {@code ret}.
+   *
+   * @param arguments the number of further bytes that it removes from the stack
    */
   void returnFar(int size, int arguments) {
     long target = operands.peek(0, size);
@@ -225,7 +237,7 @@ final class Transfers {
     arrive(code, target, stack, operands.readStack(pointer, size) + arguments);
   }
 
-  /** A far {@code jmp} or {@code call}. */
+  /** Executes a far {@code jmp} or {@code call}. */
   void jumpFar(Op op) {
     int size = op.size - 2;
     long target = operands.read(operands.address(op), size);
@@ -245,7 +257,10 @@ final class Transfers {
     arrive(code & ~3 | cpu.ring(), target, cpu.get(Reg.SS), pointer);
   }
 
-  /** A kernel that does not come back stays at its jump until the machine is reset. */
+  /**
+   * Runs the 32-bit code at a far target in the {@link Trampoline}. If that code leaves long mode,
+   * the kernel stays at its jump until the machine is reset.
+   */
   private void visit32BitCode(int code, long target, long stack) {
     try {
       if (!trampoline.visit(code, target, stack)) {
@@ -267,7 +282,9 @@ final class Transfers {
   }
 
   /**
-   * @param to64BitCode the other form would leave 64-bit mode
+   * Executes {@code sysret}.
+   *
+   * @param to64BitCode false for the form that would leave 64-bit mode, which raises #GP here
    */
   void systemReturn(boolean to64BitCode) {
     Fault.requireDefined(cpu.has(Reg.EFER, Bits.EFER_SCE));

@@ -18,12 +18,12 @@ import vmft.amd64.jit.memory.Fault;
 import vmft.amd64.jit.memory.X87Loan;
 
 /**
- * The x87 unit, and MMX. The host computes; Java has the control instructions. Condition codes that
- * an instruction leaves undefined keep their value. The addresses of the last instruction and
- * operand are always 0.
+ * Interprets x87 and MMX. The host computes, and Java executes the control instructions. Condition
+ * codes that an instruction leaves undefined keep their value. The addresses of the last
+ * instruction and operand are always 0.
  */
 public final class X87 {
-  // Bits of the status word
+  // These are bits of the status word (Intel SDM 1, "x87 FPU Status Register").
   static final int INVALID = 1;
   static final int DENORMAL = 2;
   static final int UNDERFLOW = 0x10;
@@ -39,7 +39,10 @@ public final class X87 {
   private static final int ERROR_SUMMARY = 0x8080;
   private static final int TOP_SHIFT = 11;
 
-  /** Invalid operation, denormal operand, division by zero, overflow and underflow. */
+  /**
+   * The exceptions that prevent a store to memory if they are unmasked: invalid operation, denormal
+   * operand, division by zero, overflow and underflow.
+   */
   private static final int PREVENT_A_STORE = 0x1f;
 
   public static final int CONTROL_BITS = 0x1f3f;
@@ -50,7 +53,10 @@ public final class X87 {
   private static final int IMAGE_BYTES = 108;
   private static final int EMPTY_TAG = 3;
 
-  /** Each part of a remainder removes at least 32 of 32,768 binary digits. */
+  /**
+   * An upper limit for the parts of one remainder. Each part reduces the exponent by at least 32
+   * (Intel SDM 2, "FPREM"), and exponents differ by less than 33,000.
+   */
   public static final int MAX_REMAINDER_PARTS = 1100;
 
   private final Operands operands;
@@ -71,7 +77,7 @@ public final class X87 {
 
   // Loans of the host's unit
 
-  /** The largest loan that the hart's state allows. */
+  /** Returns the largest loan that the hart's state allows. */
   public X87Loan possibleLoan() {
     if (unmasked() != 0) {
       return X87Loan.NONE;
@@ -105,12 +111,12 @@ public final class X87 {
 
   // Instructions
 
-  /** The exceptions that have occurred, and that the guest has not masked. */
+  /** Returns the exceptions that have occurred, and that the guest has not masked. */
   private int unmasked() {
     return (int) (cpu.get(Reg.FSW) & ~cpu.get(Reg.FCW) & EXCEPTIONS);
   }
 
-  /** Brings the words into the form that a processor would show. */
+  /** Brings the control word and the status word into the form that a processor would show. */
   static void normalize(Cpu cpu) {
     cpu.set(Reg.FCW, cpu.get(Reg.FCW) & CONTROL_BITS | CONTROL_SET);
     cpu.replace(
@@ -121,7 +127,10 @@ public final class X87 {
     Fault.require(!cpu.has(Reg.CR0, Bits.CR0_EM | Bits.CR0_TS), Fault.NO_FPU, 0);
   }
 
-  /** The host would raise a waiting exception itself, so this precedes each use of it. */
+  /**
+   * Raises #MF if an unmasked exception is pending. This precedes each use of the host's unit,
+   * which would otherwise raise it in the host (Intel SDM 1, "x87 FPU Exception Synchronization").
+   */
   private void requireNoException() {
     Fault.require(unmasked() == 0, Fault.X87, 0);
   }
@@ -198,7 +207,8 @@ public final class X87 {
     beginLoan(X87Loan.ARITHMETIC); // an exception stays pending, because the exit does not wait
     try {
       path.compute(op);
-    } catch (Fault fault) { // of a conversion to or from SSE, which leaves the registers alone
+      // only a conversion to or from SSE faults here, and it leaves the registers alone
+    } catch (Fault fault) {
       cpu.setField(Cpu.X87_LOAN, X87Loan.NONE.ordinal());
       throw fault;
     }
@@ -247,7 +257,10 @@ public final class X87 {
     return (int) cpu.get(Reg.FSW) >> TOP_SHIFT & REGISTERS - 1;
   }
 
-  /** The hart has its registers in the order of the stack, so they move when the top does. */
+  /**
+   * Sets the status word. The hart stores its registers in the order of the stack, so they rotate
+   * when the top changes.
+   */
   private void setStatusWord(long value) {
     int oldTop = top();
     cpu.set(Reg.FSW, value);
@@ -261,7 +274,7 @@ public final class X87 {
     }
   }
 
-  /** Where an MMX register lies in the {@link Cpu}. */
+  /** Returns the offset in the {@link Cpu} of the MMX register that an operand names. */
   private int offsetOf(Op op, int operand) {
     int place = Register.getNumber(op.instruction.getOpRegister(operand)) - top() & REGISTERS - 1;
     return (Amd64State.X87 + 2 * place) * Long.BYTES;
@@ -322,7 +335,10 @@ public final class X87 {
     }
   }
 
-  /** Two bits for each register: valid, zero, special or empty. */
+  /**
+   * Computes the full tag word, with two bits for each register: valid, zero, special or empty
+   * (Intel SDM 1, "x87 FPU Tag Word").
+   */
   private int tags() {
     int tags = 0;
     for (int i = 0; i < REGISTERS; i++) {

@@ -8,21 +8,24 @@ import java.util.BitSet;
  * number.
  */
 public final class CodePage {
-  /** Is not used again until all code is dropped, so jumps to dropped code fail their check. */
+  /**
+   * The page's index in the tables of each context. It is not used again until all code is dropped,
+   * so a jump to a dropped page fails its check.
+   */
   public final int number;
 
   public final long physical;
 
-  /** See {@link Context#codeMode}. */
+  /** The mode for which the code was generated; see {@link Context#codeMode}. */
   public final int mode;
 
-  /** The bytes from which code has been generated. */
+  /** The offsets of the bytes from which code has been generated. */
   public final BitSet translated = new BitSet();
 
-  /** The same page of RAM in another mode, or null. */
+  /** The code page for the same page of RAM in another mode, or null. */
   final CodePage other;
 
-  /** Stores near its code since the last translation. */
+  /** The number of stores to this page since its last translation. */
   int stores;
 
   CodePage(int number, long physical, int mode, CodePage other) {
@@ -36,7 +39,7 @@ public final class CodePage {
     return (mode & Context.WINDOWS) != 0;
   }
 
-  /** A change of these bytes will drop code. */
+  /** Notes that code has been generated from these bytes, so that a change to them drops it. */
   public void markTranslated(int offset, int length) {
     stores = 0;
     translated.set(offset, offset + length);

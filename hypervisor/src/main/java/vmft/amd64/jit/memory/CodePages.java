@@ -4,13 +4,16 @@ package vmft.amd64.jit.memory;
 public final class CodePages {
   public static final int MAX_PAGES = 1 << 15;
 
-  /** No page has this number, and no context has an address under it. */
+  /** The number that stands for no page. No context has an address under it. */
   public static final int NO_PAGE = 0;
 
-  /** So many stores through Java cost more than translating a page again. */
+  /**
+   * The number of stores to a code page after which it is dropped. Java performs each, which by
+   * then has cost more than translating the page again.
+   */
   private static final int MAX_STORES = 4096;
 
-  /** Has the code of the pages. */
+  /** The owner of the pages' generated code. */
   @FunctionalInterface
   public interface Owner {
     /** Drops the blocks with any of these bytes. Returns false if the whole page has to go. */
@@ -36,7 +39,7 @@ public final class CodePages {
     return byNumber[number];
   }
 
-  /** Whether the next instruction may not get its pages. */
+  /** Whether there may be no numbers left for the pages of the next instruction. */
   public boolean isFull() {
     return numbers > MAX_PAGES - 4;
   }
@@ -45,7 +48,10 @@ public final class CodePages {
     return byPlace[page] != null;
   }
 
-  /** The page with this code, which from now on has this address in the context. */
+  /**
+   * Finds or creates the code page for a physical address, and gives it this virtual address in the
+   * context. A new code page is protected against stores.
+   */
   CodePage map(Context context, long address, long physical) {
     int place = Contexts.page(physical);
     CodePage page = byPlace[place];

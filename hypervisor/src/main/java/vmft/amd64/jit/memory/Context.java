@@ -14,27 +14,39 @@ import vmft.engine.jit.memory.Payoff;
 import vmft.engine.jit.platform.NativeMemory;
 
 /**
- * What generated code needs of one address space in one mode: TLBs, and the addresses of its code
- * pages. It lies in native memory, and rbp points into it. Constants are displacements from there.
+ * The data that generated code needs for one address space in one mode: TLBs, deltas, the addresses
+ * of code pages, and a few variables. It lies in native memory, and rbp points into it. Most
+ * constants are fields, given as displacements from rbp.
  */
 public final class Context {
-  // Modes, which are bits. A page has other code for each combination.
+  // These are the bits of a mode. A page has separate code for each combination.
   public static final int USER = 1;
 
-  /** The kernel has disabled x87, SSE or AVX, so the interpreter executes all of those. */
+  /**
+   * The mode in which the kernel has disabled x87, SSE or AVX, so that the interpreter executes all
+   * of those.
+   */
   public static final int CAREFUL = 2;
 
-  /** The guest has unmasked an exception in MXCSR, so code checks for it after arithmetic. */
+  /**
+   * The mode in which the guest has unmasked an exception in MXCSR, so that code checks for it
+   * after arithmetic.
+   */
   public static final int UNMASKED = 8;
 
-  /** Only of code: it reaches memory through {@link Regions}. */
+  /**
+   * The mode of code that reaches memory through {@link Regions}. Only {@link #codeMode} has this
+   * bit.
+   */
   public static final int WINDOWS = 4;
 
-  // Copies from the Cpu, while generated code runs
-  /** The general registers that have no place in the host's. */
+  // These fields hold copies of the Cpu's registers while generated code runs.
+  /** The slots of the guest's general registers, for those that have no home in the host's. */
   public static final int REGISTERS = -128;
 
-  /** The status flags: a byte as {@code lahf} gives it, and a byte with OF. */
+  /**
+   * The saved status flags, as {@code lahf} gives them. The next byte, {@link #OVERFLOW}, has OF.
+   */
   public static final int FLAGS = 0;
 
   public static final int OVERFLOW = 1;
@@ -43,7 +55,7 @@ public final class Context {
   public static final int GS_BASE = 24;
   public static final int KERNEL_GS_BASE = 32;
 
-  // Variables of generated code
+  // These fields are variables of generated code.
   public static final int SHIFT_COUNT = 2;
   public static final int EXIT = 4;
   public static final int TEMPORARY = 40;
@@ -52,22 +64,25 @@ public final class Context {
   public static final int HOST_MXCSR = 64;
   public static final int ENTRY = 72;
 
-  /** What turns the host's register for the stack pointer into the guest's rsp. */
+  /** The field that, added to the host's register for the stack pointer, gives the guest's rsp. */
   public static final int STACK_OFFSET = 80;
 
-  // The bases of fs and gs, as addresses of the host
+  // These fields hold the bases of fs and gs as pointers into a window.
   public static final int FS_POINTER = 88;
   public static final int GS_POINTER = 96;
 
-  /** Not 0 if {@link #DELTAS} is filled. */
+  /** The field that is not 0 if {@link #DELTAS} is filled. */
   public static final int HAS_WINDOWS = 104;
 
-  /** Plus an address in RAM that is shifted so far: its byte among the {@code GuardedWords}. */
+  /**
+   * The field that locates the bits of {@link GuardedWords}. Adding a host's address in RAM,
+   * shifted right by {@link #GUARDS_SHIFT}, gives the address of the byte with its bit.
+   */
   public static final int GUARDS = 112;
 
   public static final int GUARDS_SHIFT = 6;
 
-  /** The distance to its {@link JumpCache}, in words of eight bytes. */
+  /** The field with the distance from rbp to the {@link JumpCache}, in units of eight bytes. */
   public static final int JUMP_CACHE = 120;
 
   /** The memory operand of an instruction that the host executes for the interpreter. */
@@ -76,23 +91,23 @@ public final class Context {
   /** Copies of a gather's three registers, of 32 bytes each: target, indexes and mask. */
   public static final int GATHER = 160;
 
-  /** By the guest's register: its value as an address of the host, while a loop runs. */
+  /** The pointers of a loop's constant base registers, indexed by the register's number. */
   public static final int POINTERS = 384;
 
   /** Constant tables of the code generator. */
   public static final int TABLES = 1024;
 
   /**
-   * By {@link CodePage#number}: the page's virtual address in this context, and the same as an
-   * address of the host.
+   * A table, indexed by {@link CodePage#number}, with each page's virtual address in this context
+   * and its pointer into a window.
    */
   private static final int CODE_PAGES = 4096;
 
   public static final int CODE_PAGE_BYTES = 2 * Long.BYTES;
 
   /**
-   * By the low bits of a page's address: the {@link CodePage#number} that has had it last, shifted
-   * as a page's address is.
+   * A table, indexed by the low bits of a virtual page's number, with the {@link CodePage#number}
+   * that was last mapped there, times the size of a page.
    */
   public static final int RECENT_CODE = CODE_PAGES + CodePages.MAX_PAGES * CODE_PAGE_BYTES;
 
@@ -105,49 +120,57 @@ public final class Context {
   public static final int WRITE_TLB = READ_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES;
 
   /**
-   * A byte for each entry of the TLB for loads. If it is not 0, code may store to those words of
-   * the page that are not guarded.
+   * A table with a byte for each entry of the TLB for loads. If the byte is not 0, the page is a
+   * page table, and code may store to those of its entries that are not guarded.
    */
   public static final int OPEN_TABLES = WRITE_TLB + TLB_ENTRIES * TLB_ENTRY_BYTES;
 
   /**
-   * By the upper half of an address: what leads it into a window. If the address is not canonical,
-   * neither is the sum, so nearly all entries are 0. Bits 32 to 47 are an index, too.
+   * A table, indexed by the upper half of an address, with the delta that leads the address into a
+   * window. Nearly all entries are for addresses that are not canonical. They are 0, so the sum is
+   * not canonical either, and the host refuses it (Intel SDM 1, "Canonical Addressing"). Bits 32 to
+   * 47 alone are a valid index, too.
    */
   public static final int DELTAS = OPEN_TABLES + TLB_ENTRIES;
 
   public static final int REGION_SHIFT = 32;
   private static final int REGIONS = 1 << 16;
 
-  /** Bytes that are never mapped, on both sides of each region. */
+  /** The number of bytes that are never mapped on each side of a region's slot. */
   static final int GUARD = 1 << 30;
 
-  /** The largest displacement from an address in a window. */
+  /** The largest displacement that code may add to a pointer into a window. */
   public static final int REACH = GUARD / 4;
 
   /**
-   * So far may an instruction move the stack pointer without a look into {@link #DELTAS}. Each
-   * entry from Java looks, so a slice and the {@link #REACH} stay within the guard.
+   * The most bytes by which an instruction may move the stack pointer without a lookup in {@link
+   * #DELTAS}. Each entry from Java does a lookup, so the steps of one slice plus {@link #REACH}
+   * stay within the guard.
    */
   public static final int STACK_STEP = 4096;
 
-  /** From the start of its memory to {@link #base}, whose low bits are a count for {@code shrx}. */
+  /**
+   * The distance from the start of the context's memory to {@link #base}. It makes the low six bits
+   * of rbp 32, so that {@code shrx} can take rbp as its count.
+   */
   private static final int BASE = REGION_SHIFT - REGISTERS;
 
   private static final int BYTES = 2 * NativeMemory.HUGE_PAGE;
 
-  /**
-   * From the start of its memory: the end of {@link #DELTAS}, and a page before their upper half.
-   */
+  /** The distance from the start of the context's memory to the end of {@link #DELTAS}. */
   private static final long END = BASE + DELTAS + ((long) Long.BYTES << Integer.SIZE);
 
+  /**
+   * The distance to the page where the last entries of {@link #DELTAS} start, which are those for
+   * the upper half of the address space.
+   */
   private static final long TOP = END - REGIONS / 2 * Long.BYTES & -MemorySnapshot.PAGE_BYTES;
 
   static final int PAGE = MemorySnapshot.PAGE_BYTES;
 
   /**
-   * In place of a code page's address. Generated code compares it with targets of the guest's
-   * choice, so it is secret. It is far from any canonical address.
+   * The value that stands for no address of a code page. Generated code compares it with targets
+   * that the guest chooses, so it is secret, and far from any canonical address.
    */
   private static final long UNMAPPED = new SecureRandom().nextLong() >>> 2 | 1L << 62 | 1;
 
@@ -155,7 +178,8 @@ public final class Context {
   final int id;
   private final NativeMemory memory;
 
-  // The addresses of the whole context, and its part from TOP on. Null if it never has windows
+  // These are the reserved addresses of the whole context, and its writable part from TOP on. Both
+  // are null if the context can never have windows.
   private final NativeMemory.Sparse sparse;
   private final NativeMemory top;
 
@@ -170,32 +194,42 @@ public final class Context {
   /** The code pages that have an address here, by that address. */
   private final TreeMap<Long, CodePage> code = new TreeMap<>();
 
-  /** Code pages by the low bits of their address. A page may have lost that address since. */
+  /**
+   * The code pages that were mapped last, indexed as {@link #RECENT_CODE}. A page may have lost
+   * that address since.
+   */
   private final CodePage[] recentCode = new CodePage[RECENT_PAGES];
 
   /** The entries of the TLB for stores, and of {@link #OPEN_TABLES}, that may be filled. */
   private final BitSet writable = new BitSet();
 
-  /** The entries of the TLB for loads whose page the guest may write, and has marked as dirty. */
+  /**
+   * For each entry of the TLB for loads, whether the guest may write its page and has marked it as
+   * dirty.
+   */
   private final boolean[] dirty = new boolean[TLB_ENTRIES];
 
   /** Physical address of the page table. */
   long rootAddress = -1;
 
-  /** What has been used of that page table; null for nothing. */
+  /** The entries of that page table that the context relies on, or null if there are none. */
   ShadowTable root;
 
   long lastUse;
 
   private JumpCache jumps;
 
-  /** Null while it has no windows. */
+  /** The context's windows, or null while it has none. */
   Regions regions;
 
-  /** Null until a slice has ended here. */
+  /**
+   * The account that decides whether the context has windows. It is null until a slice has ended
+   * here.
+   */
   Payoff payoff;
 
-  // The access whose page fault the guest is handling; null for none
+  // These describe the access whose page fault the guest is handling. The type is null if there is
+  // none.
   Access awaitedType;
   long awaitedAddress;
 
@@ -238,12 +272,15 @@ public final class Context {
     return regions != null;
   }
 
-  /** The {@link CodePage#mode} of the code that runs here. */
+  /** Returns the {@link CodePage#mode} of the code that runs here. */
   int codeMode() {
     return mode | (hasWindows() ? WINDOWS : 0);
   }
 
-  /** Code has another form from now on, so no page keeps its address. */
+  /**
+   * Gives the context windows, or takes them away with null. It then needs code of another mode, so
+   * all code pages lose their address.
+   */
   void setRegions(Regions next) {
     regions = next;
     awaitedType = null;
@@ -264,7 +301,7 @@ public final class Context {
     }
   }
 
-  /** What {@link #DELTAS} has for an address. */
+  /** Returns the entry of {@link #DELTAS} for an address. */
   public long delta(long address) {
     return get(deltaField((int) (address >> REGION_SHIFT)));
   }
@@ -276,7 +313,10 @@ public final class Context {
     }
   }
 
-  /** Generated code has looked up an address that is not canonical, which costs a page table. */
+  /**
+   * Frees the host's page tables for the entries of {@link #DELTAS} that are 0. Generated code
+   * creates those when it looks up an address that is not canonical.
+   */
   void forgetZeros() {
     sparse.zero(BYTES, TOP - BYTES);
   }
@@ -285,7 +325,9 @@ public final class Context {
     return DELTAS + (region & REGIONS - 1) * Long.BYTES;
   }
 
-  /** The delta of {@code 1 << shift} bytes has changed. */
+  /**
+   * Recomputes the pointers of the code pages in {@code 1 << shift} bytes whose delta has changed.
+   */
   void moveCode(long start, int shift) {
     codeIn(start, shift).values().forEach(this::point);
   }
@@ -300,7 +342,7 @@ public final class Context {
     return (int) (address >>> PageEntry.PAGE_SHIFT) & TLB_ENTRIES - 1;
   }
 
-  /** The host's address for a guest's, or 0. */
+  /** Returns the host's address for a guest's address, or 0 if the TLB lacks it. */
   long find(int tlb, long address) {
     int entry = tlb + slot(address) * TLB_ENTRY_BYTES;
     return get(entry) == (address & -PAGE) ? get(entry + 8) + (address & PAGE - 1) : 0;
@@ -315,7 +357,10 @@ public final class Context {
     }
   }
 
-  /** As {@link #find} for loads, but only if a store would need no walk. */
+  /**
+   * Returns the host's address from the TLB for loads, but only if a store there would need no
+   * walk. Otherwise it returns 0.
+   */
   long findDirty(long address) {
     return dirty[slot(address)] ? find(READ_TLB, address) : 0;
   }
@@ -328,13 +373,18 @@ public final class Context {
     }
   }
 
-  /** See {@link #OPEN_TABLES}. Only right after {@link #fillForLoads}. */
+  /**
+   * Marks a page in {@link #OPEN_TABLES}. It may be called only right after {@link #fillForLoads}.
+   */
   void openTable(long address) {
     bytes.put(OPEN_TABLES + slot(address), (byte) 1);
     writable.set(slot(address));
   }
 
-  /** An empty entry names a page that belongs to a distant entry. For most, page 0 does. */
+  /**
+   * Empties an entry of a TLB, by giving it a page whose address selects a distant entry. Page 0
+   * does that for all entries but the first.
+   */
   private void empty(int tlb, int slot) {
     int entry = tlb + slot * TLB_ENTRY_BYTES;
     set(entry, slot == 0 ? (long) PAGE * TLB_ENTRIES / 2 : 0);
@@ -378,28 +428,33 @@ public final class Context {
 
   // Code
 
-  /** The field with a code page's address. */
+  /** Returns the field with a code page's virtual address. */
   public static int addressField(int number) {
     return CODE_PAGES + number * CODE_PAGE_BYTES;
   }
 
-  /** The field with that address in a window. */
+  /** Returns the field with a code page's pointer into a window. */
   public static int pointerField(int number) {
     return addressField(number) + Long.BYTES;
   }
 
-  /** Only for a page whose code has just run here. */
+  /**
+   * Returns a code page's virtual address. The result is valid only for a page that is mapped here,
+   * such as one whose code has just run.
+   */
   public long addressOf(CodePage page) {
     return get(addressField(page.number));
   }
 
-  /** The page of code at an address if that is known without a walk, else null. */
+  /** Returns the code page at an address if that is known without a walk, or else null. */
   CodePage findCode(long address) {
     CodePage page = recentCode[slot(address) % RECENT_PAGES];
     return page != null && addressOf(page) == (address & -PAGE) ? page : null;
   }
 
-  /** Returns whether the page has lost another address. */
+  /**
+   * Gives a code page its virtual address here. Returns whether it has thereby lost another one.
+   */
   boolean map(long address, CodePage page) {
     long old = addressOf(page);
     recentCode[slot(address) % RECENT_PAGES] = page;
@@ -418,7 +473,7 @@ public final class Context {
     set(addressField(number), UNMAPPED);
   }
 
-  /** Takes the addresses from the code in a page of {@code 1 << shift} bytes. */
+  /** Takes their addresses from the code pages within a page of {@code 1 << shift} bytes. */
   void forgetCode(long start, int shift) {
     Map<Long, CodePage> lost = codeIn(start, shift);
     lost.values().forEach(page -> unmap(page.number));

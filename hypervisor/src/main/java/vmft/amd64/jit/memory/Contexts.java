@@ -20,20 +20,26 @@ import vmft.engine.jit.memory.WindowPool;
  * tables say. The kernel has one for all address spaces, and user mode has one for each.
  */
 public final class Contexts {
-  /** RAM that a guest needs for each context. A context takes about half as much from the host. */
+  /**
+   * The bytes of guest RAM for which a machine gets one context. A context takes about half as much
+   * from the host.
+   */
   private static final int RAM_EACH = 1 << 20;
 
   private static final int MIN_CONTEXTS = 32;
 
-  /** Each context reserves 32 GiB of the host's addresses, so these take an eighth of them. */
+  /**
+   * The most contexts of a machine. Each reserves 32 GiB of the host's addresses, so these take an
+   * eighth of them.
+   */
   private static final int MAX_CONTEXTS = 512;
 
-  /** The TLB entries that {@link #writers} lists for one page. */
+  /** The number of TLB entries that {@link #writers} can list for one page. */
   private static final int WRITERS = 4;
 
   private final Ram ram;
 
-  /** Devices hide RAM from here to {@link MemoryMap#HIGH_RAM}. */
+  /** The address from which devices hide RAM, up to {@link MemoryMap#HIGH_RAM}. */
   private final long lowRamEnd;
 
   final ShadowTables tables;
@@ -45,22 +51,28 @@ public final class Contexts {
   private final Consumer<Context> prepare;
   private final List<Context> all = new ArrayList<>();
 
-  /** By {@link #key}. */
+  /** The contexts by their {@link #key}. */
   private final Map<Long, Context> byKey = new HashMap<>();
 
-  /** By {@link Context#codeMode}. */
+  /** The jump cache for each {@link Context#codeMode}. */
   private final Map<Integer, JumpCache> jumpCaches = new HashMap<>();
 
-  /** The code that handles a jump to an unknown target. */
+  /** The address of the code that handles a jump to an unknown target. */
   private long unknownTarget;
 
   /** The number of contexts from which on a new address space replaces another one. */
   private int limit;
 
-  /** By page of RAM: the TLB entries that may have it as writable, each plus 1; 0 for none. */
+  /**
+   * For each page of RAM, the TLB entries that may allow stores to it. An element is the entry's
+   * number plus 1, or 0 for none.
+   */
   private final int[] writers;
 
-  /** The pages with more writers than that, such as the shared memory of a database. */
+  /**
+   * The pages with more than {@link #WRITERS} such entries, such as the shared memory of a
+   * database.
+   */
   private final BitSet crowded = new BitSet();
 
   /** Chooses what to replace. The guest cannot notice the choice. */
@@ -68,7 +80,10 @@ public final class Contexts {
 
   private Context current;
 
-  /** For what the processor itself accesses, such as the descriptor tables. */
+  /**
+   * The kernel's context. It also serves the processor's own accesses, such as those to descriptor
+   * tables.
+   */
   private Context kernel;
 
   /** The context of user mode that has the kernel's page table; null if there is none yet. */
@@ -116,7 +131,7 @@ public final class Contexts {
     return kernel;
   }
 
-  /** Changes whenever generated code must not continue where it has left. */
+  /** Returns a number that changes whenever generated code must not continue where it has left. */
   public int codeVersion() {
     return codeVersion;
   }
@@ -125,7 +140,7 @@ public final class Contexts {
     codeVersion++;
   }
 
-  /** Makes {@link #current} fit a hart's registers. */
+  /** Makes {@link #current} the context for a hart's ring, page table and control registers. */
   public void select(Cpu cpu) {
     long wanted =
         cpu.get(Reg.CR0) & Bits.CR0_WP
@@ -163,13 +178,13 @@ public final class Contexts {
     }
   }
 
-  /** The value for {@link Cpu#OTHER_CONTEXT}. */
+  /** Returns the value for {@link Cpu#OTHER_CONTEXT}. */
   public long otherBase() {
     Context other = current.isUser() ? kernel : user;
     return other != null && other.isSettled() ? other.base : 0;
   }
 
-  /** Generated code has returned in the context with this base. */
+  /** Notes the context in which generated code has returned. A system call may have changed it. */
   public void returnedIn(long base) {
     if (base != current.base) {
       current = current.isUser() ? kernel : user;
@@ -185,7 +200,9 @@ public final class Contexts {
     return (~cpu.get(Reg.MXCSR) & Bits.MXCSR_MASKS) != 0 ? Context.UNMASKED : 0;
   }
 
-  /** What selects a context: its mode, and for a program its page table. */
+  /**
+   * Returns the key of a context: its mode, and for a program also the address of its page table.
+   */
   private static long key(int mode, long root) {
     return (mode & Context.USER) != 0 ? root | mode : mode;
   }
@@ -261,6 +278,8 @@ public final class Contexts {
   }
 
   /**
+   * Empties all jump caches.
+   *
    * @param miss see {@link #unknownTarget}
    */
   public void forgetJumps(long miss) {
@@ -314,7 +333,9 @@ public final class Contexts {
     context.fill(Context.WRITE_TLB, address, ram.address + (physical & -Context.PAGE));
   }
 
-  /** Lets the kernel's code store to the unused entries of a page table. */
+  /**
+   * Lets the kernel's generated code store to those entries of a page table that no walk has used.
+   */
   void allowSomeStores(Context context, long address, long physical) {
     if (!context.isUser() && !codePages.has(page(physical))) {
       ram.changing(physical & -Context.PAGE, Context.PAGE);

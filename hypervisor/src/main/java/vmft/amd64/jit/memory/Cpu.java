@@ -7,8 +7,8 @@ import vmft.amd64.Reg;
 import vmft.engine.jit.platform.NativeMemory;
 
 /**
- * One hart in native memory: the words of its {@link Amd64State}, what Java and generated code tell
- * each other, and the stack of its calls. Constants are offsets in bytes.
+ * One hart in native memory: the words of its {@link Amd64State}, the fields through which Java and
+ * generated code talk, and the stack of its calls. Constants are the offsets of fields, in bytes.
  */
 public final class Cpu {
   public static final int VECTORS = Amd64State.VECTORS * Long.BYTES;
@@ -16,26 +16,31 @@ public final class Cpu {
   /** The {@link Context#base} with which generated code runs. */
   public static final int CONTEXT = Amd64State.WORDS * Long.BYTES;
 
-  /** Instructions until generated code has to stop. */
+  /** The number of instructions until generated code has to stop. */
   public static final int LEFT = CONTEXT + 8;
 
-  /** Not 0 if an interrupt waits for {@code sti}. */
+  /**
+   * A field that is not 0 if an interrupt is pending, so that the interpreter has to execute {@code
+   * sti} and {@code sysret}.
+   */
   public static final int PENDING = CONTEXT + 16;
 
   /** The number of the exit that generated code has taken. */
   public static final int EXIT = CONTEXT + 24;
 
-  /** The guest's address that the exit is about. At an entry, the value for rsi. */
+  /** The guest's address that an exit is about. At an entry, it holds the value for rsi. */
   public static final int EXIT_ADDRESS = CONTEXT + 32;
 
   /**
-   * The stack on which generated code pairs the guest's calls with the host's, so that the host
-   * predicts returns. It holds only the host's return addresses, and each checks the guest's.
+   * The pointer of the stack on which generated code pairs the guest's calls with the host's, so
+   * that the host predicts returns. The stack holds only the host's return addresses, and the code
+   * at each checks the guest's.
    */
   public static final int CALLS = CONTEXT + 40;
 
   /**
-   * The context that {@code syscall} or {@code sysret} leads to; 0 if Java has to execute those.
+   * The base of the context to which {@code syscall} or {@code sysret} leads, or 0 if Java has to
+   * execute those.
    */
   public static final int OTHER_CONTEXT = CONTEXT + 48;
 
@@ -43,8 +48,8 @@ public final class Cpu {
   public static final int X87_LOAN = CONTEXT + 56;
 
   /**
-   * During a loan: the status word after the last instruction that has defined C0, C2 and C3. Other
-   * instructions may leave anything in the host's.
+   * The x87 status word after the last instruction of this loan that has defined C0, C2 and C3.
+   * Other instructions may leave anything in those bits of the host's status word.
    */
   public static final int X87_CODES = CONTEXT + 64;
 
@@ -62,7 +67,10 @@ public final class Cpu {
   private static final int BYTES = 2 << 20;
   private static final int CALLS_TOP = BYTES - 64;
 
-  /** Leaves room for the calls of a slice, and for the host's signal handlers. */
+  /**
+   * The size at which the stack of calls is emptied. It leaves room for the calls of one more
+   * slice, and for the host's signal handlers.
+   */
   private static final int MAX_CALLS_BYTES = 256 << 10;
 
   private final NativeMemory memory = NativeMemory.data(BYTES);
@@ -93,6 +101,8 @@ public final class Cpu {
   }
 
   /**
+   * Returns one 64-bit word of the state.
+   *
    * @param index as in {@link Amd64State#words}, so 0 to 15 are the general registers
    */
   public long word(int index) {
@@ -111,7 +121,7 @@ public final class Cpu {
     words.put(offset >> 3, value);
   }
 
-  /** The privilege level, 0 to 3. */
+  /** Returns the privilege level, 0 to 3. */
   public int ring() {
     return (int) get(Reg.CS) & 3;
   }
@@ -123,7 +133,8 @@ public final class Cpu {
   }
 
   /**
-   * Cuts selectors and exponents of x87 to their 16 bits, because a damaged state may have more.
+   * Replaces the state. It cuts selectors and the exponents of x87 to their 16 bits, because a
+   * damaged state may have more.
    */
   public void load(long[] all) {
     words.put(0, all);
@@ -136,19 +147,24 @@ public final class Cpu {
   }
 
   /**
-   * @param unknownReturn the code that handles a return without a call
+   * Empties the stack of calls.
+   *
+   * @param unknownReturn the address of the code that handles a return without a call
    */
   public void clearCalls(long unknownReturn) {
     setField(CALLS_TOP, unknownReturn);
     setField(CALLS, address + CALLS_TOP);
   }
 
-  /** The calls that have not returned, as far as generated code knows. */
+  /** Returns the number of calls that have not returned, as far as generated code knows. */
   public int depth() {
     return (int) (address + CALLS_TOP - field(CALLS)) / Long.BYTES;
   }
 
-  /** Has to precede each entry into generated code. A guest need not return from its calls. */
+  /**
+   * Empties the stack of calls if it is too deep, or has lost its bottom. This has to precede each
+   * entry into generated code, because a guest need not return from its calls.
+   */
   public void trimCalls() {
     if (Long.compareUnsigned(address + CALLS_TOP - field(CALLS), MAX_CALLS_BYTES) > 0) {
       setField(CALLS, address + CALLS_TOP);

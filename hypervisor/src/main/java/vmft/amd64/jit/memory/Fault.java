@@ -2,7 +2,7 @@ package vmft.amd64.jit.memory;
 
 /** An exception of the guest. The instruction that raises it has had no effect. */
 public final class Fault extends RuntimeException {
-  // Vectors
+  // These are the vectors (Intel SDM 3A, "Exception and Interrupt Vectors").
   public static final int DIVIDE = 0;
   public static final int DEBUG = 1;
   public static final int NMI = 2;
@@ -26,7 +26,7 @@ public final class Fault extends RuntimeException {
   /** The error code, for the vectors that have one. */
   public final int code;
 
-  /** For CR2. */
+  /** The address of a page fault, which the guest finds in CR2. */
   public final long address;
 
   public Fault(int vector) {

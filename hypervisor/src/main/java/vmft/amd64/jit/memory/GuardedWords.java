@@ -4,9 +4,9 @@ import vmft.engine.jit.memory.Ram;
 import vmft.engine.jit.platform.NativeMemory;
 
 /**
- * A bit for each eight bytes of RAM, which is set if something may have been derived from them. A
- * kernel mostly stores to entries of its page tables that no walk has used, and generated code can
- * do that by itself.
+ * A bitmap with one bit for each eight bytes of RAM. A bit is set if a translation or code may have
+ * been derived from those bytes. A kernel mostly stores to entries of its page tables that no walk
+ * has used, and the bitmap lets generated code do that without Java.
  */
 final class GuardedWords {
   private static final int SHIFT = Context.GUARDS_SHIFT;
@@ -19,7 +19,7 @@ final class GuardedWords {
     ramAddress = ram.address;
   }
 
-  /** The value for {@link Context#GUARDS}. */
+  /** Returns the value for {@link Context#GUARDS}. */
   long origin() {
     return bits.address() - (ramAddress >> SHIFT);
   }

@@ -9,7 +9,8 @@ import vmft.engine.jit.platform.NativeMemory;
  */
 public final class JumpCache {
   /**
-   * The first table. By a hash of the target, it has code that checks whether it is the target's.
+   * The first table. It is indexed by a hash of the target, and holds the address of code that
+   * checks whether it is the target's.
    */
   public static final int JUMPS = 0;
 
@@ -17,8 +18,9 @@ public final class JumpCache {
   public static final int HASH = 0x9e3779b1;
 
   /**
-   * The second table, which finds code at any address. By a hash of the target's place, which is
-   * its offset plus the entry in {@link Context#RECENT_CODE}, it has that place and its code.
+   * The second table, which finds code whatever its virtual address is. A target's place is its
+   * offset plus its entry in {@link Context#RECENT_CODE}. The table is indexed by a hash of that
+   * place, and holds the place and the address of its code.
    */
   public static final int PLACES = JUMPS + (Long.BYTES << JUMP_BITS);
 
@@ -26,7 +28,7 @@ public final class JumpCache {
 
   private final NativeMemory memory = NativeMemory.huge(NativeMemory.HUGE_PAGE);
 
-  /** The value for {@link Context#JUMP_CACHE} in the context with this base. */
+  /** Returns the value for {@link Context#JUMP_CACHE} in the context with this base. */
   long wordsFrom(long base) {
     return (memory.address() - base) / Long.BYTES;
   }
@@ -43,7 +45,9 @@ public final class JumpCache {
   }
 
   /**
-   * @param miss the code that handles a jump to an unknown target
+   * Empties both tables.
+   *
+   * @param miss the address of the code that handles a jump to an unknown target
    */
   void clear(long miss) {
     for (int i = 0; i < 1 << JUMP_BITS; i++) {

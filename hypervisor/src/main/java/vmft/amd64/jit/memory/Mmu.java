@@ -6,16 +6,16 @@ import vmft.engine.jit.Observer;
 import vmft.engine.jit.memory.Ram;
 
 /**
- * Memory and devices by virtual address, for the interpreter. Each access fills the TLB of
- * generated code. An access that faults has stored nothing.
+ * Accesses memory and devices by virtual address, for the interpreter. Each access also fills the
+ * TLB of generated code. An access that faults has stored nothing.
  */
 public final class Mmu {
   public static final int PAGE = Context.PAGE;
 
-  /** The access of generated code succeeds now. */
+  /** The result of {@link #fill} if generated code can now repeat its access. */
   public static final int FILLED = -1;
 
-  /** The interpreter has to perform the access. */
+  /** The result of {@link #fill} if the interpreter has to perform the access. */
   public static final int UNCACHED = -2;
 
   /** Sees the accesses of instructions, for the guest's debug registers. */
@@ -31,9 +31,10 @@ public final class Mmu {
   private final Observer observer;
   private Listener listener;
 
-  /** Whether accesses fill the windows, too; and whether one has. */
+  /** Whether accesses fill the windows, too. */
   private boolean fillsWindows;
 
+  /** Whether an access since {@link #beginFilling} has mapped a page or raised a page fault. */
   private boolean hasFilled;
 
   public Mmu(Ram ram, Contexts contexts, Bus bus, Observer observer) {
@@ -45,19 +46,27 @@ public final class Mmu {
   }
 
   /**
+   * Sets the listener, or removes it with null.
+   *
    * @param next null for none
    */
   public void listen(Listener next) {
     listener = next;
   }
 
-  /** Starts an instruction that has failed in a window. */
+  /**
+   * Lets the following accesses fill the windows. They belong to an instruction that has faulted in
+   * one.
+   */
   public void beginFilling() {
     fillsWindows = true;
     hasFilled = false;
   }
 
-  /** Returns whether the instruction will get further in the window next time. */
+  /**
+   * Ends {@link #beginFilling}. Returns whether the instruction will get further in the window next
+   * time.
+   */
   public boolean endFilling() {
     fillsWindows = false;
     if (!hasFilled) {
@@ -66,7 +75,7 @@ public final class Mmu {
     return hasFilled;
   }
 
-  /** Bytes from an address to the end of its page. */
+  /** Returns the number of bytes from an address to the end of its page. */
   public static int room(long address) {
     return PAGE - ((int) address & PAGE - 1);
   }
@@ -75,7 +84,10 @@ public final class Mmu {
     return contexts.isRam(physical);
   }
 
-  /** As {@link PageWalker#walk}, through the TLB. */
+  /**
+   * Translates an address through the TLB, and fills the TLB after a walk. The result is that of
+   * {@link PageWalker#walk}.
+   */
   private long translate(Context context, long address, Access type) {
     long host = type == Access.FETCH ? 0 : context.find(tlb(type), address);
     if (host != 0) {
@@ -106,7 +118,7 @@ public final class Mmu {
     return type == Access.WRITE ? Context.WRITE_TLB : Context.READ_TLB;
   }
 
-  /** The physical address; or the access faults. */
+  /** Returns the physical address for a virtual one, or throws the {@link Fault} of the access. */
   public long physical(long address, Access type) {
     return physical(contexts.current(), address, type);
   }
@@ -123,7 +135,10 @@ public final class Mmu {
     return physical;
   }
 
-  /** After a page fault, the window gets the page when the program goes on, without a signal. */
+  /**
+   * Maps the page of an access in its window. If the access raises a page fault in a program, the
+   * page is mapped when the program continues, which saves a second signal.
+   */
   private void fillWindow(Context context, long address, Access type, boolean faults) {
     if (faults && context.isUser()) {
       context.awaitedAddress = address;
@@ -150,7 +165,7 @@ public final class Mmu {
     return contexts.current().find(tlb(type), address) == 0 ? UNCACHED : FILLED;
   }
 
-  /** The page with the code at an address; null if it is not in RAM. */
+  /** Returns the code page at an address, or null if that is not in RAM. */
   public CodePage codeAt(long address) {
     CodePage known = contexts.current().findCode(address);
     if (known != null) {
@@ -173,9 +188,9 @@ public final class Mmu {
     }
   }
 
-  // Up to eight bytes
+  // Accesses of up to eight bytes
 
-  /** The value, zero-extended. */
+  /** Reads a value of up to eight bytes, and zero-extends it. */
   public long read(long address, int size) {
     notice(address, size, Access.READ);
     return read(contexts.current(), address, size);
@@ -186,7 +201,7 @@ public final class Mmu {
     notice(address, size, Access.WRITE);
   }
 
-  /** As {@link #read}, with the rights of the kernel. */
+  /** Reads a value with the rights of the kernel, as the processor does from its own tables. */
   public long readSystem(long address, int size) {
     return read(contexts.kernel(), address, size);
   }
@@ -256,7 +271,7 @@ public final class Mmu {
     }
   }
 
-  // Up to a page
+  // Accesses of up to a page
 
   public void read(long address, byte[] into, int length) {
     probe(address, length, Access.READ);
@@ -278,7 +293,9 @@ public final class Mmu {
     notice(address, length, Access.WRITE);
   }
 
-  /** Devices get the widest accesses that fit. */
+  /**
+   * Returns the size of the next access to a device: the widest that fits the bytes that are left.
+   */
   private static int width(int left) {
     return Integer.highestOneBit(Math.min(left, Long.BYTES));
   }

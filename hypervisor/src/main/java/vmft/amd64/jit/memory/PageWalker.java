@@ -4,9 +4,12 @@ import vmft.amd64.Bits;
 import vmft.amd64.PageEntry;
 import vmft.engine.jit.memory.Ram;
 
-/** Translates addresses by the guest's page tables. Only a walk that succeeds sets bits in them. */
+/**
+ * Translates addresses by the guest's page tables (Intel SDM 3A, "4-Level Paging"). Only a walk
+ * that succeeds sets accessed and dirty bits in them.
+ */
 final class PageWalker {
-  // Bits of a page fault's error code
+  // These are the bits of a page fault's error code (Intel SDM 3A, "Page-Fault Exceptions").
   private static final int WAS_PRESENT = 1;
   private static final int BY_WRITE = 2;
   private static final int BY_USER = 4;
@@ -15,14 +18,14 @@ final class PageWalker {
 
   private static final long BEYOND_PHYSICAL = (1L << 52) - (1L << PageEntry.PHYSICAL_BITS);
 
-  /** In place of a walk's result; see {@link #sparesCode}. */
+  /** The result of a walk that has given up; see {@link #sparesCode}. */
   static final long TOUCHES_CODE = Long.MIN_VALUE;
 
   private final Ram ram;
   private final Contexts contexts;
 
-  // Of the last walk: the addresses of its entries, and the bits that all have, with NO_EXECUTE
-  // inverted
+  // These describe the last walk: the addresses of its entries, their number, and the bits that all
+  // of them have, with NO_EXECUTE inverted.
   private final long[] path = new long[4];
   private int levels;
   private long rights;
@@ -39,7 +42,10 @@ final class PageWalker {
   }
 
   /**
-   * @param address canonical
+   * Translates an address, sets the accessed and dirty bits, and records the entries that it has
+   * used.
+   *
+   * @param address must be canonical
    * @return the physical address, or the complement of a page fault's error code
    */
   long walk(Context context, long address, Access type) {
@@ -58,8 +64,9 @@ final class PageWalker {
   }
 
   /**
-   * As {@link #walk}, for a window. It also fails where a walk would set a bit, and for the
-   * kernel's accesses to a program, which last only until the next change of CR3.
+   * Translates an address for a window, without changing any entry. It returns -1 where a walk
+   * would fault or set a bit. It also does for the kernel's accesses to a program's pages, which
+   * are valid only until CR3 changes.
    */
   long peek(Context context, long address, Access type) {
     long physical = find(context, address, type);
@@ -75,7 +82,7 @@ final class PageWalker {
     return physical;
   }
 
-  /** Of the last walk. */
+  /** Whether the last walk has ended at a page of 2 MiB or 1 GiB. */
   boolean hasFoundLargePage() {
     return levels < path.length;
   }
@@ -134,7 +141,10 @@ final class PageWalker {
         };
   }
 
-  /** These bits change no translation, but they may be code. */
+  /**
+   * Sets accessed or dirty bits in an entry (Intel SDM 3A, "Accessed and Dirty Flags"). They change
+   * no translation, but code may have been generated from that byte.
+   */
   private void mark(long at, int bits) {
     long low = ram.read(at, 1);
     if ((low & bits) != bits) {

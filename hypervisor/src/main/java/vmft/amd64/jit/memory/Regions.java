@@ -24,7 +24,7 @@ final class Regions {
   private final WindowPool pool;
   private final List<Window> windows = new ArrayList<>();
 
-  /** By region: its slot. Slots count through all windows. */
+  /** The slot of each region that has one. The numbers of slots run through all windows. */
   private final Map<Integer, Integer> slots = new HashMap<>();
 
   private final Deque<Integer> freeSlots = new ArrayDeque<>();
@@ -37,7 +37,10 @@ final class Regions {
     this.pool = pool;
   }
 
-  /** Fills the context's table. Returns null if the host has no room for a window. */
+  /**
+   * Opens the first window of a context, and lets all its deltas lead to the empty slot. Returns
+   * null if the host has no room for a window.
+   */
   static Regions open(Context context, WindowPool pool) {
     Regions regions = new Regions(context, pool);
     if (!regions.grow()) {
@@ -67,7 +70,7 @@ final class Regions {
     return windows.get(slot / SLOTS);
   }
 
-  /** Where an address lies in the window of its slot. */
+  /** Returns the offset of an address in the window that has its slot. */
   private static long offset(int slot, long address) {
     return slot % SLOTS * SLOT_BYTES + (address & (1L << SHIFT) - 1);
   }
@@ -116,7 +119,7 @@ final class Regions {
     }
   }
 
-  /** The window of a {@link #reserve reserved} address, ready to be filled. */
+  /** Returns the window of a {@link #reserve reserved} address, ready to be filled. */
   Window window(long address) {
     Window window = windowOf(slots.get(regionOf(address)));
     window.settle();
@@ -124,12 +127,12 @@ final class Regions {
     return window;
   }
 
-  /** Where a reserved address lies in its window. */
+  /** Returns the offset of a reserved address in its window. */
   long offset(long address) {
     return offset(slots.get(regionOf(address)), address);
   }
 
-  /** Removes a page of {@code 1 << shift} bytes. */
+  /** Removes a page of {@code 1 << shift} bytes from its window. */
   void unmap(long start, int shift) {
     Integer slot = slots.get(regionOf(start));
     if (slot != null) {
@@ -154,7 +157,10 @@ final class Regions {
     return pool.makeRoomFor(windows);
   }
 
-  /** Returns false if the host has taken a window, so that deltas lead to foreign addresses. */
+  /**
+   * Applies the pending changes to the windows. Returns false if a window has been lost, so that
+   * deltas may lead to foreign addresses.
+   */
   boolean settle() {
     isSettled = true;
     for (Window window : windows) {

@@ -3,36 +3,39 @@ package vmft.amd64.jit.memory;
 import java.util.BitSet;
 import vmft.amd64.PageEntry;
 
-/** One table of the guest's page tables, and the entries of it from which a context has cached. */
+/**
+ * The record of one of the guest's page tables in one context. It lists the entries from which that
+ * context has cached translations.
+ */
 final class ShadowTable {
   static final int ENTRIES = 1 << PageEntry.LEVEL_BITS;
 
   final Context context;
 
-  /** Null for a root. */
+  /** The table one level above, or null for a root. */
   final ShadowTable parent;
 
-  /** An address that the table maps. */
+  /** Any virtual address that the table maps. */
   final long address;
 
-  /** Logarithm of the bytes that an entry covers. */
+  /** The logarithm of the number of bytes that one entry covers. */
   final int shift;
 
   final BitSet used = new BitSet(ENTRIES);
 
-  /** The leaves through which code has been fetched; null for none. */
+  /** The leaves through which code has been fetched, or null if there are none. */
   BitSet executed;
 
-  /** By entry; null in the last level. */
+  /** The table below each entry. The array is null in the last level. */
   final ShadowTable[] children;
 
-  /** Stores to the table since a walk has ended in it. */
+  /** The number of stores to the table since a walk last ended in it. */
   int stores;
 
-  /** Number of the page of RAM. */
+  /** The number of the page of RAM that holds the table. */
   int page;
 
-  // The other shadows of that page
+  // These link the list of all shadows of that page.
   ShadowTable previous;
   ShadowTable next;
 
@@ -44,12 +47,15 @@ final class ShadowTable {
     children = shift == PageEntry.PAGE_SHIFT ? null : new ShadowTable[ENTRIES];
   }
 
-  /** An estimate of its size. */
+  /** Returns an estimate of the bytes that this object takes in the heap. */
   int heapBytes() {
     return 256 + (children == null ? 0 : ENTRIES * Integer.BYTES);
   }
 
-  /** The first address that an entry maps. Entries of a root are never leaves. */
+  /**
+   * Returns the first virtual address that a leaf maps. It does not extend the sign of a root's
+   * index, because the entries of a root are never leaves.
+   */
   long start(int index) {
     return address & -1L << shift + PageEntry.LEVEL_BITS | (long) index << shift;
   }

@@ -8,10 +8,16 @@ import vmft.engine.jit.memory.Ram;
 
 /** Remembers which entries of page tables the contexts rely on, and tells them when one changes. */
 final class ShadowTables {
-  /** The heap that all tables may take. That is enough to map 256 GiB in small pages. */
+  /**
+   * The most bytes of the heap that all shadows may take. That is enough to map 256 GiB in small
+   * pages.
+   */
   private static final int MAX_BYTES = 32 << 20;
 
-  /** Stores that Java sees without a walk in between; more than Linux needs for a page fault. */
+  /**
+   * The number of stores to a table, without a walk in between, above which it {@link
+   * #isBeingEmptied}. Linux needs fewer for a page fault.
+   */
   private static final int MAX_STORES = 4;
 
   private static final int UPPER_HALF = ShadowTable.ENTRIES / 2;
@@ -19,7 +25,7 @@ final class ShadowTables {
   private final Contexts contexts;
   private final Ram ram;
 
-  /** By page of RAM: the first of its shadows. */
+  /** For each page of RAM, the first of its shadows. */
   private final ShadowTable[] byPage;
 
   private int bytes;
@@ -69,7 +75,7 @@ final class ShadowTables {
     }
   }
 
-  /** Marks an entry as used. It stays guarded for as long as it is. */
+  /** Marks an entry as used, and guards it against stores of generated code. */
   private void use(ShadowTable table, int index) {
     if (!table.used.get(index)) {
       table.used.set(index);
@@ -135,7 +141,10 @@ final class ShadowTables {
         && (table.context.isUser() ? !table.context.hasWindows() : table.address >= 0);
   }
 
-  /** The guest may use the page for data next, which must not be slow. */
+  /**
+   * Removes a shadow without used entries, and then its parents. The guest may use the page for
+   * data next, and stores to it would be slow while it has a shadow.
+   */
   private void removeIfUnused(ShadowTable table) {
     if (!table.used.isEmpty()) {
       return;

@@ -39,6 +39,8 @@ final class WatchedPages {
   }
 
   /**
+   * Removes the watched pages from the TLBs and windows of a context, which may be null.
+   *
    * @param context may be null
    */
   void removeFrom(Context context) {

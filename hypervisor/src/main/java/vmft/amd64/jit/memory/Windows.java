@@ -17,7 +17,10 @@ import vmft.engine.jit.platform.NativeMemory;
 public final class Windows {
   private static final int PAGE = Context.PAGE;
 
-  /** Pages that become writable at once while somebody wants to know which ones change. */
+  /**
+   * The most bytes that become writable at once while RAM tracks its changed pages. All of them
+   * then count as changed.
+   */
   private static final int WATCHED_BYTES = 16 * PAGE;
 
   private final Contexts contexts;
@@ -34,7 +37,8 @@ public final class Windows {
   }
 
   /**
-   * A slice has ended in a context that may have windows.
+   * Opens or closes the windows of the context in which a slice has ended, as its {@link Payoff}
+   * says.
    *
    * @param handlesFaults whether each fault of generated code continues at its exit
    */
@@ -74,19 +78,19 @@ public final class Windows {
     }
   }
 
-  /** The program of a context has ended. */
+  /** Closes the windows of a context whose program has ended, and forgets its account. */
   void release(Context context) {
     close(context);
     context.payoff = null;
   }
 
-  /** No context has windows for a while. */
+  /** Closes all windows, and keeps them closed for a while. */
   public void pause() {
     pool.pause();
     List.copyOf(open).forEach(this::close);
   }
 
-  /** Has to come before generated code runs in a context. */
+  /** Brings a context's windows up to date. This has to come before generated code runs there. */
   public void settle(Context context) {
     if (context.awaitedType != null) {
       fill(context, context.awaitedAddress, context.awaitedType);
@@ -108,7 +112,7 @@ public final class Windows {
     open.forEach(context -> context.regions.protectAll());
   }
 
-  /** Where a page lies if a window may have it, else -1. */
+  /** Returns the physical address of a page if a window may map it, or else -1. */
   private long physical(Context context, long page, Access type) {
     long physical = walker.peek(context, page, type);
     return allows(page, physical, type) ? physical : -1;
@@ -147,7 +151,8 @@ public final class Windows {
     long reach = writable && ram.isWatched() ? WATCHED_BYTES : NativeMemory.HUGE_PAGE;
     long lowest = Math.max(at & -reach, window.pieceStart(at)) - at;
     long highest = Math.min((at & -reach) + reach, window.pieceEnd(at)) - at;
-    // Whether the page at a distance lies as far away in RAM. Within a large page, each does.
+    // This tests whether the page at a distance lies at the same distance in RAM. Within a large
+    // page, each does.
     LongPredicate continues =
         distance ->
             allows(page + distance, physical + distance, wanted)

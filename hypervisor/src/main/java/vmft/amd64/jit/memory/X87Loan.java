@@ -8,10 +8,13 @@ package vmft.amd64.jit.memory;
 public enum X87Loan {
   NONE,
 
-  /** Instructions that raise no exception, such as those of MMX. No exception is pending. */
+  /**
+   * The unit may execute instructions that raise no exception, such as those of MMX. No exception
+   * is pending.
+   */
   HARMLESS,
 
-  /** Also arithmetic, because the guest has masked all exceptions. */
+  /** The unit may also execute arithmetic, because the guest has masked all exceptions. */
   ARITHMETIC;
 
   private static final X87Loan[] ALL = values();

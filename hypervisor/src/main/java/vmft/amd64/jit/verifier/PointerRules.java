@@ -23,9 +23,9 @@ import java.util.BitSet;
 import vmft.amd64.jit.memory.Context;
 
 /**
- * The further {@link Rules} for code that uses windows. A pointer is an address of the guest plus
- * its own delta. r10 always holds one, and so do some fields of the context. An access has to stay
- * near a pointer, and needs an exit in case it faults.
+ * The additional {@link Rules} for code that uses windows. A pointer is an address of the guest
+ * plus its own delta. r10 always holds one, and so do some fields of the context. An access has to
+ * stay near a pointer, and needs an exit in case it faults.
  */
 final class PointerRules {
   private static final BitSet NOT_IN_WINDOWS =
@@ -38,12 +38,15 @@ final class PointerRules {
   /** The register whose delta rsi has, or NONE. */
   private int deltaOf = NONE;
 
+  /** Whether rsi holds a pointer. */
   private boolean isPointer;
 
-  /** Whether rsi has either, or had it before that register changed. */
+  /**
+   * Whether rsi holds a delta or a pointer, even an outdated one. The guest must not learn either.
+   */
   private boolean isSecret;
 
-  /** The index of the instruction on which those rest. */
+  /** The index of the instruction that began the lookup in rsi. */
   private int since;
 
   PointerRules(Rules rules, Verifier.Marks marks, int stubsEnd) {
@@ -56,7 +59,10 @@ final class PointerRules {
     return rules.back(0);
   }
 
-  /** Returns false for an access that is none of this class's business. */
+  /**
+   * Checks an access that uses a window or its tables. Returns false for any other, which {@link
+   * Rules} then checks.
+   */
   boolean allows(UsedMemory memory) {
     if (memory.getBase() == RBP) {
       if (storesPointer()) {
@@ -83,7 +89,7 @@ final class PointerRules {
     return true;
   }
 
-  /** Whether it is a hint for an address near a pointer. */
+  /** Whether the present instruction is a prefetch of an address near a pointer. */
   boolean prefetches() {
     long displacement = now().getMemoryDisplacement64();
     boolean isConfined =
@@ -104,7 +110,10 @@ final class PointerRules {
             || addresses(now(), RSI, deltaOf, displacement));
   }
 
-  /** The instructions that have computed an index into the deltas: 1, 2, or 0 if there is none. */
+  /**
+   * Returns how many of the preceding instructions have computed an index into the deltas: 1, 2, or
+   * 0 if there is no such index.
+   */
   private int indexers() {
     Instruction shift = rules.back(1);
     if (is(shift, Mnemonic.SHRX, RSI) && takesRegister(shift) && shift.getOp2Register() == RBP) {
@@ -125,7 +134,8 @@ final class PointerRules {
   }
 
   /**
-   * Whether it uses rbp as the count of a shift, which shows only the six bits that are always 32.
+   * Whether the present instruction uses rbp as the count of a shift. That reveals only its low six
+   * bits, which are always 32.
    */
   boolean shiftsByContext() {
     return is(now(), Mnemonic.SHRX, RSI) && takesRegister(now()) && now().getOp2Register() == RBP;
@@ -161,7 +171,10 @@ final class PointerRules {
         && namesPointerField();
   }
 
-  /** Whether the instruction so many places back, and the next one, compute the guest's rsp. */
+  /**
+   * Whether the instruction {@code back} places before the present one, together with its
+   * successor, computes the guest's rsp.
+   */
   private boolean startsToReadStackPointer(int back) {
     Instruction first = rules.back(back);
     Instruction second = rules.back(back - 1);
@@ -223,7 +236,10 @@ final class PointerRules {
     isSecret |= isPointer || deltaOf != NONE;
   }
 
-  /** {@code FaultExits} has the place of an access right before its exit. */
+  /**
+   * Notes that the access at a position has an exit for a fault. {@code FaultExits} puts that
+   * position right before the exit.
+   */
   private void noteExit(int access) {
 
     if (access >= 0 && access < now().getIP()) {

@@ -40,7 +40,7 @@ import vmft.amd64.jit.memory.X87Loan;
  * that check as guarded: no jump may land there.
  */
 final class Rules {
-  // The list of instructions: by mnemonic, or by feature with exceptions
+  // The permitted instructions are listed by mnemonic, or by feature without those in FORBIDDEN.
 
   private static final BitSet GENERAL =
       Iced.named(
@@ -61,7 +61,10 @@ final class Rules {
           CpuidFeature.class,
           "FPU(287|387)? CMOV MMX SSE[23]? SSSE3 SSE4_[12] AVX2? FMA F16C AES PCLMULQDQ");
 
-  /** These could unmask exceptions, show the host's addresses, or differ between processors. */
+  /**
+   * The instructions that could unmask exceptions, show the host's addresses, or differ between
+   * processors.
+   */
   private static final BitSet FORBIDDEN =
       Iced.named(
           Mnemonic.class,
@@ -78,7 +81,7 @@ final class Rules {
   private static final int TLB_MASK = (Context.TLB_ENTRIES - 1) * Context.TLB_ENTRY_BYTES;
   private static final int CODE_PAGES = Context.addressField(0);
 
-  /** Bytes of the context that code may use directly. */
+  /** A range of the context that code may use directly. */
   private record Field(int start, int bytes, boolean isWritable) {}
 
   private static final List<Field> FIELDS =
@@ -96,16 +99,19 @@ final class Rules {
           new Field(Context.OPERAND, 32, true),
           new Field(Context.GATHER, 3 * 32, true));
 
-  /** A number is at most {@code max}, because of the instruction with the index {@code since}. */
+  /**
+   * The fact that a value is at most {@code max}, because of the instruction with the index {@code
+   * since}.
+   */
   private record Bound(long max, int since) {}
 
-  /** rsi has the host's address of so many bytes of the guest's RAM. */
+  /** The fact that rsi holds the host's address of this many bytes of the guest's RAM. */
   private record Pointer(long bytes, boolean isWritable, int alignment, int since) {}
 
   private final List<Instruction> code;
   private final Verifier.Marks marks;
 
-  /** Null unless the code uses windows. */
+  /** The rules for windows, or null unless the code uses them. */
   private final PointerRules window;
 
   private final InstructionInfoFactory infos;
@@ -114,7 +120,7 @@ final class Rules {
   private int index;
   private Instruction now;
 
-  // What is known before the present instruction; null or -1 for nothing
+  // These hold what is known before the present instruction. Null means nothing.
   private Bound rax;
   private Bound temporary;
   private Pointer rsi;
@@ -171,7 +177,10 @@ final class Rules {
     marks.guarded.set((int) code.get(since).getIP() + 1, (int) now.getIP() + 1);
   }
 
-  /** The instruction so many places before the present one; an invalid one if there is none. */
+  /**
+   * Returns the instruction this many places before the present one, or an invalid one if there is
+   * none.
+   */
   Instruction back(int places) {
     return places > index || index - places >= code.size()
         ? new Instruction()
@@ -187,7 +196,7 @@ final class Rules {
     return matches;
   }
 
-  /** The last operand if it is a constant, or else -1. */
+  /** Returns the last operand if it is a constant, or else -1. */
   static long constant(Instruction i) {
     int last = Math.max(0, i.getOpCount() - 1);
     int kind = i.getOpKind(last);
@@ -360,7 +369,10 @@ final class Rules {
         && (at - CODE_PAGES) % Context.CODE_PAGE_BYTES == offset;
   }
 
-  /** A link to another page changes which one that is. */
+  /**
+   * Whether an instruction compares a register with a code page's address. A link to another page
+   * changes which page that is.
+   */
   static boolean comparesWithCodePage(Instruction i) {
     return i.getCode() == Code.CMP_R64_RM64
         && addresses(i, RBP, NONE, i.getMemoryDisplacement64())
@@ -371,7 +383,7 @@ final class Rules {
     return is(i, Mnemonic.MOV, RAX) && addresses(i, RBP, NONE, Context.CPU);
   }
 
-  /** Whether the instruction so many places back turns a hash into an entry of the jump cache. */
+  /** Whether the instruction this many places back turns a hash into an entry of the jump cache. */
   private boolean findsJumpCache(int places) {
     return is(back(places + 1), Mnemonic.SHR, EAX)
         && constant(back(places + 1)) == Integer.SIZE - JumpCache.JUMP_BITS
@@ -389,7 +401,10 @@ final class Rules {
     return isTlb || at >= Context.TABLES && at + rax.max * scale + size <= CODE_PAGES;
   }
 
-  /** What rsi has after the present instruction, if that ends a check of the TLB; else null. */
+  /**
+   * Returns what rsi holds after the present instruction if that completes a lookup in the TLB, or
+   * else null.
+   */
   private Pointer translation() {
     long tlb = now.getMemoryDisplacement64() - Long.BYTES;
     boolean isComplete =
@@ -451,7 +466,8 @@ final class Rules {
   }
 
   /**
-   * An instruction of x87 or MMX needs a check of the loan before it. Subroutines keep the loan.
+   * Checks that a check of the loan precedes each instruction of x87 or MMX. Calls of stubs keep
+   * the loan.
    */
   private void checkX87() {
     boolean usesUnit = now.getMnemonic() == Mnemonic.EMMS;
@@ -475,7 +491,7 @@ final class Rules {
     }
   }
 
-  /** Updates what is known. */
+  /** Updates what is known about rax, rsi and the temporary field after the present instruction. */
   private void learn(InstructionInfo info) {
     Bound oldRax = rax;
     for (UsedRegister used : info.getUsedRegisters()) {

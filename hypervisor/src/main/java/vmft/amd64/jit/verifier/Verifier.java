@@ -27,32 +27,39 @@ public final class Verifier implements CodeListener {
 
   /** What is known about places in the code. */
   static final class Marks {
-    /** No jump may land there. */
+    /**
+     * The positions between a check and the instruction that relies on it. No jump may land there.
+     */
     final BitSet guarded = new BitSet();
 
-    /** Accesses to windows. */
+    /** The positions of accesses to windows. */
     final BitSet accesses = new BitSet();
 
-    /** The places that have an exit for a fault. */
+    /** The positions that have an exit for a fault. */
     final BitSet caught = new BitSet();
   }
 
   /**
-   * @param places of its instructions
-   * @param shapes their hashes when they were checked, without what links change
+   * One piece of checked code.
+   *
+   * @param places the positions of its instructions
+   * @param shapes their hashes when they were checked, without the parts that links change
    */
   private record Piece(int end, int[] places, int[] shapes) {}
 
-  /** By their start. */
+  /** The pieces by their first position. */
   private final TreeMap<Integer, Piece> pieces = new TreeMap<>();
 
-  /** Where instructions start. */
+  /** The positions at which instructions start. */
   private final BitSet starts = new BitSet();
 
-  /** Where a jump has replaced other instructions. */
+  /** The positions at which a jump has replaced other instructions. */
   private final BitSet redirected = new BitSet();
 
-  /** Code that uses windows. It has another stack pointer, so no jump may enter or leave it. */
+  /**
+   * The positions of code that uses windows. Its stack pointer has another form, so no jump may
+   * enter or leave it.
+   */
   private final BitSet withWindows = new BitSet();
 
   private final InstructionInfoFactory infos = new InstructionInfoFactory();
