@@ -17,10 +17,13 @@ import vmft.amd64.jit.isa.Op;
  * of the executor's steps. The guest cannot notice that.
  */
 public final class SlowPaths {
-  /** One step in so many is timed. A prime, so that no loop of the guest keeps step with it. */
+  /**
+   * The number of steps from one timed step to the next. It is a prime, so that no loop of the
+   * guest keeps pace with it.
+   */
   private static final int STRIDE = 61;
 
-  /** With this property, the engine prints the causes several times a second. */
+  /** Whether the engine prints the causes several times a second. */
   private static final boolean PRINTS = System.getProperty("vmft.slowPaths") != null;
 
   /**
@@ -29,7 +32,7 @@ public final class SlowPaths {
    */
   private static final long PERIOD_NANOS = Duration.ofMillis(PRINTS ? 200 : 30_000).toNanos();
 
-  // What an exit has cost before Java sees it: for the way out and back in, or for a signal
+  // These estimate what an exit has cost before Java sees it: the way out and back in, or a signal.
   private static final int EXIT_NANOS = 60;
   private static final int SIGNAL_NANOS = 2000;
 
@@ -87,7 +90,7 @@ public final class SlowPaths {
     return isDue;
   }
 
-  /** How often Java has had to act so far. */
+  /** Returns the number of steps so far, which is how often Java has had to act. */
   long steps() {
     return steps;
   }
@@ -110,7 +113,7 @@ public final class SlowPaths {
     }
   }
 
-  /** Null for the end of a slice. */
+  /** Returns the cause of a step, or null for the end of a slice, which is no slow path. */
   private static Cause causeOf(Exit exit, Op interpreted) {
     if (exit == null) {
       return new Cause(
@@ -148,7 +151,7 @@ public final class SlowPaths {
     ownWarning =
         isSlow && wasSlow
             ? Optional.of(
-                "the guest spends %d %% of its time in slow paths, most of all on %s; see docs/internals/ENGINE.md#slow-paths"
+                "the guest spends %d %% of its time in slow paths, most of all on %s; see docs/internals/AMD64_ENGINE.md#slow-paths"
                     .formatted(100 * slowNanos / busyNanos, causes.get(0).getKey()))
             : Optional.empty();
     wasSlow = isSlow;

@@ -6,7 +6,7 @@
  * checked address. {@link vmft.amd64.jit.isa.Interpreter} executes the rest, one instruction at a
  * time. {@link vmft.amd64.jit.Executor} switches between the two.
  *
- * <p>Each of the packages {@code verifier}, {@code codegen}, {@code isa} and {@code memory} uses
- * only those after it.
+ * <p>docs/internals/AMD64_ENGINE.md explains the design. Each of the packages {@code verifier},
+ * {@code codegen}, {@code isa} and {@code memory} uses only those after it.
  */
 package vmft.amd64.jit;
