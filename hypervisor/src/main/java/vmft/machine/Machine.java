@@ -1,15 +1,10 @@
 package vmft.machine;
 
-import java.nio.ByteBuffer;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import vmft.core.Note;
-import vmft.device.Finisher;
-import vmft.device.StateWriter;
 import vmft.device.disk.DiskImage;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.ImageDisk;
@@ -26,7 +21,6 @@ import vmft.engine.Watchpoint;
 import vmft.image.GuestImage;
 import vmft.log.Invariants;
 import vmft.log.LogEntry;
-import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.OutputKind;
 import vmft.log.MalformedDataException;
 import vmft.log.StateDigest;
@@ -35,84 +29,34 @@ import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
 import vmft.replay.ReplayableMachine;
 import vmft.snapshot.DecodedPart;
-import vmft.snapshot.SnapshotWriter;
 
 /**
  * The machine. After every call, the devices have done all requested work and the harts see their
  * current interrupt levels.
  *
+ * <p>It delegates its jobs: {@code Runner} advances it, {@code Snapshots} and {@code Checkpoints}
+ * save and restore it, and {@code ChangedRam} tracks its pages.
+ *
  * <p>Confined to one thread, except {@link #requestStop}.
  */
 public final class Machine implements ReplayableMachine, AutoCloseable {
-  /**
-   * How long the UART collects bytes, in instructions: some microseconds. A kernel writes a line
-   * character by character, and each output needs a log entry and an acknowledgement.
-   */
-  private static final long UART_DELAY = 20_000;
-
-  /**
-   * How long the guest runs, in instructions, before its devices continue work that is too much for
-   * one stop.
-   */
-  private static final long WORK_DISTANCE = 20_000;
-
   private final Architecture architecture;
   private final Board<?> board;
   private final Devices devices;
   private final CpuEngine<?> engine;
   private final Harts<?> harts;
 
-  /** Whether it was created with its guest in RAM. */
-  private final boolean boots;
-
   private final Function<Board.Factory, Machine> blanks;
 
   private final RemoteDisk.Use diskUse;
   private final MacAddress mac;
 
-  /** Whether a reset starts the guest again, rather than switching the machine off. */
-  private final boolean restarts;
-
-  private final PageChecksums checksums;
-  private final CheckpointMemory checkpoints;
-
-  /** Pages whose checksums are to be updated. */
-  private final BitSet unsummed = new BitSet();
-
   private final Products products = new Products();
   private final Edits edits;
-
-  /** Whether a debugger has stopped the hart within a run, where devices are not serviced. */
-  private boolean observed;
-
-  /**
-   * The count at which the UART sends what it has collected; {@link Long#MAX_VALUE} for nothing.
-   */
-  private long uartSendsAt = Long.MAX_VALUE;
-
-  /**
-   * The count at which devices do work that they have postponed; {@link Long#MAX_VALUE} for none.
-   * They do it after all events of that count and before the guest runs on, so the machine may
-   * stand there until the host has the data.
-   */
-  private long worksAt = Long.MAX_VALUE;
-
-  /** The count at which {@link Command#STEP} ends the next run; {@link Long#MAX_VALUE} for none. */
-  private long stepEnd = Long.MAX_VALUE;
-
-  /**
-   * Whether power-on or a checkpoint is the last thing that has happened, here or before this was
-   * restored.
-   */
-  private boolean atCheckpoint;
-
-  private int snapshotsTaken;
-
-  private final Restorer restorer;
-  private boolean restored;
-  private boolean poweredOff;
-  private boolean dead;
-  private int exitCode;
+  private final ChangedRam changedRam;
+  private final Runner runner;
+  private final Snapshots snapshots;
+  private final Checkpoints checkpoints;
 
   /** Creates a machine without an image disk. */
   public Machine(MachineConfig config, GuestImage image, Board.Factory engines) {
@@ -172,16 +116,15 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     devices = board.devices();
     harts = board.harts();
     engine = harts.engine;
-    restorer = new Restorer(engine.memory(), devices, this::restoreRegisters);
-    checksums = new PageChecksums(engine.memory());
-    checkpoints = new CheckpointMemory(engine.memory());
+    changedRam = new ChangedRam(engine);
     edits = new Edits(board);
-    restarts = config.restarts();
+    runner = new Runner(board, edits, changedRam, config.restarts());
+    snapshots = new Snapshots(board, runner, products, boots);
+    checkpoints = new Checkpoints(board, runner, products, edits, changedRam);
     diskUse =
         config.disk().orElse(null) instanceof RemoteDisk remote
             ? remote.use()
             : RemoteDisk.Use.SHARED;
-    this.boots = boots;
     if (boots) {
       board.boot();
     }
@@ -196,9 +139,8 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   @Override
   public void powerOn(long epochNanos) {
     Invariants.check(count() == 0, "power-on: expected at count 0, found count=%d", count());
-    Invariants.check(boots || restored, "power-on: expected a guest in RAM, found none");
-    board.clock().powerOn(epochNanos);
-    atCheckpoint = true;
+    Invariants.check(snapshots.hasGuest(), "power-on: expected a guest in RAM, found none");
+    runner.powerOn(epochNanos);
   }
 
   @Override
@@ -218,135 +160,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
 
   @Override
   public StopReason run(long limit) {
-    Invariants.check(!poweredOff, "machine: expected to be on when it is run, found powered off");
-    if (waiting()) {
-      return StopReason.WAIT_FOR_INTERRUPT;
-    }
-    if (count() >= limit && !observed) {
-      return StopReason.LIMIT;
-    }
-    boolean works = count() >= worksAt && !observed;
-    if (works && !devices.preparePostponed()) {
-      return StopReason.ATTENTION;
-    }
-    atCheckpoint = false;
-    StopReason reason = works ? workAndRun(limit) : runHarts(limit);
-    observed = reason == StopReason.DEBUGGER;
-    if (observed) {
-      return reason;
-    }
-    stepEnd = reason == StopReason.REQUESTED ? stepEnd : Long.MAX_VALUE;
-    if (reason == StopReason.DEAD) {
-      dead = true;
-      poweredOff = true;
-      exitCode = 1;
-    }
-    settle();
-    boolean calls = reason == StopReason.FIRMWARE_CALL || reason == StopReason.HOST_CALL;
-    if (calls) {
-      board.answerCall(reason);
-      settle();
-    }
-    if (!poweredOff) { // a crash is that of the present hart
-      harts.chooseNext();
-    }
-    if (calls) {
-      return waiting() ? StopReason.WAIT_FOR_INTERRUPT : StopReason.ATTENTION;
-    }
-    return reason == StopReason.LIMIT && count() < limit ? StopReason.ATTENTION : reason;
-  }
-
-  private StopReason runHarts(long limit) {
-    if (stepEnd != Long.MAX_VALUE) {
-      return harts.runExactly(stepEnd, stepEnd);
-    }
-    long devicesAt = Math.min(Math.min(uartSendsAt, worksAt), devices.net.pollsAt());
-    long usual = Math.min(limit, devicesAt);
-    long end = edits.stopsAt();
-    long near = end - engine.longestBlock();
-    return count() < near
-        ? harts.run(Math.min(usual, near))
-        : harts.runExactly(Math.min(usual, Math.min(harts.turnEnd(), end)), end);
-  }
-
-  /**
-   * Lets devices do postponed work and a hart retire at least one instruction, because no event may
-   * take effect between the two: a replay applies all events of a count first.
-   */
-  private StopReason workAndRun(long limit) {
-    devices.servicePostponed();
-    board.updateInterrupts();
-    harts.chooseNext();
-    long start = count();
-    worksAt = devices.hasPostponed() ? start + WORK_DISTANCE : Long.MAX_VALUE;
-    StopReason reason = runHarts(limit);
-    while (reason == StopReason.REQUESTED && count() == start) {
-      reason = runHarts(start + 1); // the stop is still due, at the next possible place
-    }
-    return reason;
-  }
-
-  /** Does everything that had to wait for the harts to stop. */
-  private void settle() {
-    devices.service();
-    Finisher.Request request = devices.finisher.takeRequest();
-    switch (request.kind()) {
-      case POWER_OFF -> {
-        poweredOff = true;
-        exitCode = request.exitCode();
-      }
-      case RESET -> reset();
-      case NEXT_KERNEL -> bootAgain();
-      case NONE -> {}
-    }
-    settleUart();
-    devices.net.poll(count(), harts.areSuspended() || poweredOff);
-    schedulePostponed();
-    board.updateInterrupts();
-  }
-
-  /** Work starts where it is requested, and continues later or when the guest has nothing to do. */
-  private void schedulePostponed() {
-    if (!devices.hasPostponed()) {
-      worksAt = Long.MAX_VALUE;
-    } else if (worksAt == Long.MAX_VALUE || harts.areSuspended() || atCheckpoint) {
-      worksAt = count();
-    }
-  }
-
-  /**
-   * Depends only on the guest, so that both replicas produce the same outputs at the same counts.
-   */
-  private void settleUart() {
-    if (harts.areSuspended() || poweredOff || count() >= uartSendsAt) {
-      devices.uart.send();
-    }
-    if (!devices.uart.isSending()) {
-      uartSendsAt = Long.MAX_VALUE;
-    } else if (uartSendsAt == Long.MAX_VALUE) {
-      uartSendsAt = count() + UART_DELAY;
-    }
-  }
-
-  private void reset() {
-    if (!restarts) {
-      poweredOff = true;
-    } else {
-      bootAgain();
-    }
-  }
-
-  private void bootAgain() {
-    board.reset();
-    clearMemory();
-    board.boot();
-  }
-
-  private void clearMemory() {
-    engine.clearMemory();
-    checksums.clear();
-    unsummed.clear();
-    checkpoints.clear();
+    return runner.run(limit);
   }
 
   @Override
@@ -356,63 +170,12 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
 
   @Override
   public void apply(LogEntry.Event event) {
-    if (event.count() != count()) {
-      throw new IllegalStateException(
-          "event: expected count " + count() + ", found " + event.count());
-    }
-    if (LogEntry.isRevival(event)) {
-      if (!dead) {
-        throw new IllegalStateException("event: expected a guest that has crashed");
-      }
-      switchOn();
-    } else if (poweredOff) {
-      throw new IllegalStateException("event: expected a machine that is on, found powered off");
-    }
-    atCheckpoint = false;
-    if (event instanceof LogEntry.TimerExpired) {
-      board.expireTimers();
-    } else if (event instanceof LogEntry.WallClockSet set) {
-      board.clock().setEpoch(set.epochNanos());
-    } else if (event instanceof LogEntry.ConsoleInput input) {
-      devices.consoleInput.receive(input.value());
-    } else if (event instanceof LogEntry.FrameReceived received) {
-      devices.net.receive(received.frame(), received.segmentBytes());
-    } else if (event instanceof LogEntry.RandomBytes random) {
-      devices.rng.supply(random.bytes());
-    } else if (event instanceof LogEntry.DiskData data) {
-      remoteDisk()
-          .awaiting(data.request())
-          .receiveData(data.request(), data.offset(), data.bytes());
-    } else if (event instanceof LogEntry.DiskDone done) {
-      remoteDisk().awaiting(done.request()).complete(done.request(), done.ok());
-    } else if (event instanceof LogEntry.Edit edit) {
-      edits.apply(edit);
-    } else if (event instanceof LogEntry.Control control) {
-      stepEnd = Long.MAX_VALUE;
-      switch (control.command()) {
-        case POWER_OFF -> poweredOff = true;
-        case RESET, REVIVE -> reset();
-        case POWER_BUTTON -> board.pressPowerButton();
-        case CHECKPOINT -> engine.dropCaches();
-        case NEXT_HART -> harts.endTurn();
-        case STEP -> stepEnd = count() + 1;
-      }
-      atCheckpoint = control.command() == Command.CHECKPOINT;
-    } else {
-      throw new AssertionError("event of unknown kind: " + event);
-    }
-    settle();
-    harts.chooseNext();
-  }
-
-  private RemoteDisks remoteDisk() {
-    return devices.remoteDisk.orElseThrow(
-        () -> new IllegalStateException("disk: expected a remote disk, found none"));
+    runner.apply(event);
   }
 
   @Override
   public boolean waiting() {
-    return worksAt == Long.MAX_VALUE && harts.areWaiting();
+    return runner.waiting();
   }
 
   @Override
@@ -427,17 +190,17 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
 
   @Override
   public boolean poweredOff() {
-    return poweredOff;
+    return runner.poweredOff();
   }
 
   /** The exit code that the guest reported when it powered off; 1 if it crashed. */
   public int exitCode() {
-    return exitCode;
+    return runner.exitCode();
   }
 
   @Override
   public boolean dead() {
-    return dead;
+    return runner.dead();
   }
 
   @Override
@@ -540,81 +303,27 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
   @Override
   public MachineSnapshot snapshot(int since) {
     Invariants.check(
-        atCheckpoint, "snapshot: expected a checkpoint in the log right before count=%d", count());
+        runner.atCheckpoint(),
+        "snapshot: expected a checkpoint in the log right before count=%d",
+        count());
     return snapshotForUpgrade(since);
   }
 
   @Override
   public MachineSnapshot snapshotForUpgrade(int since) {
-    Invariants.check(
-        products.outputsWaiting() == 0,
-        "snapshot: expected no outputs, found outputs=%d",
-        products.outputsWaiting());
-    StateWriter state = new StateWriter();
-    harts.save(state);
-    state.putLong(uartSendsAt);
-    state(devices.save()).save(state);
-    snapshotsTaken++;
-    return new SnapshotWriter(
-        engine.snapshotMemory(since),
-        devices.diskSnapshot(since),
-        state.toBytes(),
-        snapshotsTaken,
-        since > 0);
+    return snapshots.take(since);
   }
 
   @Override
   public boolean restore(byte[] part) throws MalformedDataException {
-    return restore(restorer.decode(part));
+    return snapshots.restore(snapshots.decode(part));
   }
 
   @Override
   public PreparedPart prepare(byte[] part) throws MalformedDataException {
-    DecodedPart decoded = restorer.decode(part);
+    DecodedPart decoded = snapshots.decode(part);
     engine.reservePages(decoded.pages());
-    return () -> restore(decoded);
-  }
-
-  private boolean restore(DecodedPart part) throws MalformedDataException {
-    if (!restorer.isWithinSnapshot()) {
-      Invariants.check(
-          restored ? atCheckpoint : count() == 0,
-          "restore: expected a machine that has not run, found count=%d",
-          count());
-      if (!restored && boots) {
-        clearMemory();
-      }
-    }
-    restored = restorer.accept(part);
-    return restored;
-  }
-
-  private void restoreRegisters(ByteBuffer in) {
-    harts.restore(in);
-    uartSendsAt = in.getLong();
-    restoreHartsAndDevices(board, in, false);
-    if (uartSendsAt <= count()) {
-      throw new IllegalArgumentException("expected a UART that sends later");
-    }
-    atCheckpoint = true;
-    schedulePostponed();
-  }
-
-  /**
-   * Restores what {@link MachineState#save} wrote.
-   *
-   * @param returns see {@link CpuEngine#returnTo}
-   */
-  private static <S extends CpuState> void restoreHartsAndDevices(
-      Board<S> board, ByteBuffer in, boolean returns) {
-    Harts<S> harts = board.harts();
-    List<S> states = Stream.generate(() -> board.readState(in)).limit(harts.number()).toList();
-    if (states.stream().anyMatch(state -> state.count() != states.get(0).count())) {
-      throw new IllegalArgumentException("harts have different counts");
-    }
-    harts.load(states, returns ? harts.engine::returnTo : harts.engine::importState);
-    board.devices().restore(in);
-    board.onRestored();
+    return () -> snapshots.restore(decoded);
   }
 
   // ---- Debugging -------------------------------------------------------------------------------
@@ -680,7 +389,7 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
 
   /** Whether a debugger has stopped the guest where it could not stop otherwise. */
   public boolean observed() {
-    return observed;
+    return runner.observed();
   }
 
   /**
@@ -689,37 +398,14 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
    * @param previous the checkpoint before this one, or null
    */
   public MachineCheckpoint checkpoint(MachineCheckpoint previous) {
-    Invariants.check(
-        !observed && !poweredOff && products.outputsWaiting() == 0,
-        "checkpoint: expected a machine between two runs, found observed=%s off=%s outputs=%d",
-        observed,
-        poweredOff,
-        products.outputsWaiting());
-    StateWriter state = new StateWriter();
-    harts.save(state);
-    state.putBoolean(atCheckpoint).putLong(uartSendsAt).putLong(worksAt).putLong(stepEnd);
-    state.putLong(guestTicks());
-    edits.save(state);
-    products.save(state);
-    state(devices.save()).save(state);
-    collectChanges();
-    byte[][] pages = checkpoints.save();
-    long disk = devices.diskVersion();
-    boolean sameDisk = previous != null && previous.disk() == disk;
-    return new MachineCheckpoint(
-        count(),
-        products.outputsAt(count()),
-        state.toBytes(),
-        pages,
-        checkpoints.takeChanged(),
-        sameDisk ? previous.blocks() : devices.diskBlocks(previous),
-        disk);
+    return checkpoints.take(previous);
   }
 
-  /** The most RAM that a {@link #checkpoint} would copy now. Only between two runs. */
+  /**
+   * Returns the most RAM that a {@link #checkpoint} would copy now. Call it only between two runs.
+   */
   public long bytesToCheckpoint() {
-    collectChanges();
-    return checkpoints.changedBytes();
+    return changedRam.bytesToSave();
   }
 
   /**
@@ -727,66 +413,24 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
    * accessed bits than they did the first time.
    */
   public void returnTo(MachineCheckpoint checkpoint) {
-    collectChanges();
-    checkpoints.restore(checkpoint.pages());
-    collectChanges();
-    checkpoints.takeChanged();
-    devices.restoreDisk(checkpoint);
-    ByteBuffer in = ByteBuffer.wrap(checkpoint.registers());
-    harts.restore(in);
-    atCheckpoint = in.get() != 0;
-    uartSendsAt = in.getLong();
-    worksAt = in.getLong();
-    stepEnd = in.getLong();
-    engine.restoreLastClock(in.getLong());
-    edits.restore(in);
-    board.reset();
-    products.restore(checkpoint, in);
-    restoreHartsAndDevices(board, in, true);
-    observed = false;
-    switchOn();
-  }
-
-  private void switchOn() {
-    poweredOff = false;
-    dead = false;
-    exitCode = 0;
+    checkpoints.returnTo(checkpoint);
   }
 
   // ---- What others see -------------------------------------------------------------------------
 
   private MachineState state() {
-    return state(devices.fingerprints());
-  }
-
-  private MachineState state(Map<Place, byte[]> states) {
-    return new MachineState(harts.exportStates(), harts.turn(), states);
+    return MachineState.of(harts, devices.fingerprints());
   }
 
   @Override
   public StateDigest digest(boolean full) {
-    if (full) {
-      updateChecksums();
-    }
-    return state().digest(full ? checksums : null);
+    PageChecksums ram = full ? changedRam.checksums() : null;
+    return state().digest(ram);
   }
 
   /** Checksums of RAM, to find the pages in which two machines differ. */
   public PageChecksums pageChecksums() {
-    updateChecksums();
-    return checksums.copy();
-  }
-
-  private void updateChecksums() {
-    collectChanges();
-    checksums.update(unsummed);
-    unsummed.clear();
-  }
-
-  private void collectChanges() {
-    BitSet changed = engine.takeChangedPages();
-    unsummed.or(changed);
-    checkpoints.changed(changed);
+    return changedRam.checksums().copy();
   }
 
   /** The registers of the hart whose turn it is, to inspect a stopped machine. */

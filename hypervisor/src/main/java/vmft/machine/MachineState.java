@@ -9,8 +9,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import vmft.core.Sha256;
 import vmft.device.StateWriter;
+import vmft.engine.CpuEngine;
 import vmft.engine.CpuState;
 import vmft.log.StateDigest;
 
@@ -20,6 +22,10 @@ import vmft.log.StateDigest;
  * @param turn see {@link Harts#turn}; not saved here
  */
 record MachineState(List<? extends CpuState> harts, long[] turn, Map<Place, byte[]> devices) {
+  static MachineState of(Harts<?> harts, Map<Place, byte[]> devices) {
+    return new MachineState(harts.exportStates(), harts.turn(), devices);
+  }
+
   /**
    * The first 128 bits of a SHA-256.
    *
@@ -51,6 +57,22 @@ record MachineState(List<? extends CpuState> harts, long[] turn, Map<Place, byte
     for (byte[] state : devices.values()) {
       out.putInt(state.length).putBytes(state);
     }
+  }
+
+  /**
+   * Gives a board's harts and devices the state that {@link #save} wrote.
+   *
+   * @param returns see {@link CpuEngine#returnTo}
+   */
+  static <S extends CpuState> void restore(Board<S> board, ByteBuffer in, boolean returns) {
+    Harts<S> harts = board.harts();
+    List<S> states = Stream.generate(() -> board.readState(in)).limit(harts.number()).toList();
+    if (states.stream().anyMatch(state -> state.count() != states.get(0).count())) {
+      throw new IllegalArgumentException("harts have different counts");
+    }
+    harts.load(states, returns ? harts.engine::returnTo : harts.engine::importState);
+    board.devices().restore(in);
+    board.onRestored();
   }
 
   /** The hart whose turn it is. */
