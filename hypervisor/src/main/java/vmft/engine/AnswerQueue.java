@@ -20,6 +20,8 @@ public final class AnswerQueue {
   private final Runnable whenFull;
   private final Queue<Answer> given = new ArrayDeque<>();
   private final LoggedAnswers offered;
+  private final CycleClock cycles;
+  private final Answers keeper = (kind, count, value) -> given.add(new Answer(kind, count, value));
   private GuestClock clock; // null if answers come from the log
 
   private long deviceReadCount = -1;
@@ -32,16 +34,11 @@ public final class AnswerQueue {
    * @param whenFull called when the answers given should be drained
    */
   public AnswerQueue(int capacity, LongSupplier hostNanos, LongSupplier seeds, Runnable whenFull) {
-    this(
-        capacity,
-        ByteBuffer.allocate(LoggedAnswers.bytesFor(capacity)),
-        hostNanos,
-        seeds,
-        whenFull);
+    this(capacity, ByteBuffer.allocate(bytesFor(capacity)), hostNanos, seeds, whenFull);
   }
 
   /**
-   * @param memory for the {@link LoggedAnswers}
+   * @param memory for the {@link CycleClock}, and after that for the {@link LoggedAnswers}
    */
   public AnswerQueue(
       int capacity,
@@ -49,21 +46,40 @@ public final class AnswerQueue {
       LongSupplier hostNanos,
       LongSupplier seeds,
       Runnable whenFull) {
-    this.offered = new LoggedAnswers(capacity, memory);
+    this.offered =
+        new LoggedAnswers(
+            capacity, memory.slice(CycleClock.BYTES, LoggedAnswers.bytesFor(capacity)));
+    this.cycles = new CycleClock(memory);
     this.capacity = capacity;
     this.hostNanos = hostNanos;
     this.seeds = seeds;
     this.whenFull = whenFull;
   }
 
+  public static int bytesFor(int capacity) {
+    return CycleClock.BYTES + LoggedAnswers.bytesFor(capacity);
+  }
+
   public void answerLive(GuestClock live) {
+    cycles.dropAnchor();
     clock = live;
     offered.clear();
   }
 
   public void answerFromLog() {
-    clock = null;
-    offered.clear();
+    answerLive(null);
+  }
+
+  /** Has to precede a run in which generated code uses the {@link CycleClock}. */
+  public void beforeRun() {
+    if (clock != null) {
+      cycles.show(Math.max(lastClock(), clock.seenTicks()), clock.seenCount());
+    }
+  }
+
+  /** Has to follow that run. */
+  public void afterRun() {
+    cycles.collect(clock, keeper);
   }
 
   /** What differed from the log, or null. */
@@ -81,9 +97,16 @@ public final class AnswerQueue {
 
   /** Ticks of 100 ns. Meaningless after a divergence. */
   public long clock(long count) {
-    long live = clock == null ? 0 : clock.read(hostNanos.getAsLong(), count);
+    long live = 0;
+    if (clock != null) {
+      afterRun();
+      long now = hostNanos.getAsLong();
+      live = clock.read(now, count);
+      cycles.anchor(clock, now);
+    }
     long ticks = answer(Kind.CLOCK, count, Math.max(lastClock(), live));
     offered.set(LoggedAnswers.LAST_TICKS, ticks);
+    beforeRun();
     return ticks;
   }
 
@@ -113,6 +136,7 @@ public final class AnswerQueue {
 
   /** 16 random bits. */
   public long seed(long count) {
+    afterRun(); // keeps the order
     long random = clock != null ? clock.seed(count, seeds) & 0xffff : 0;
     return answer(Kind.SEED, count, random) & 0xffff;
   }

@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
  */
 public class GuestClock {
   public static final long NANOS_PER_TICK = 100;
-  private static final long MAX_TICKS_PER_INSTRUCTION = 10;
+  public static final long MAX_TICKS_PER_INSTRUCTION = 10;
 
   private final long ticksAtOrigin;
   private long originNanos;
@@ -46,6 +46,11 @@ public class GuestClock {
   /** No time has passed for the guest in these nanoseconds. */
   public void standStill(long nanos) {
     originNanos += nanos;
+  }
+
+  /** Whether guest time advances with the host's from now on, so that a caller may extrapolate. */
+  public boolean followsHost(long nowNanos) {
+    return nowNanos >= originNanos;
   }
 
   /** Ticks that have passed on the host. */

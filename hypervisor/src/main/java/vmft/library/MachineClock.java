@@ -10,6 +10,11 @@ public abstract class MachineClock extends GuestClock {
     resume(ticks, count);
   }
 
+  @Override
+  public boolean followsHost(long nowNanos) {
+    return false;
+  }
+
   /** The time of a guest that stands at this count. */
   protected abstract long ticks(long count);
 

@@ -170,6 +170,7 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
     while (cpus.size() < number) {
       Cpu cpu = new Cpu();
       releases.push(cpu::free);
+      cpu.setField(Cpu.CLOCK, cycleClockAddress());
       cpus.add(cpu);
     }
     cache =
@@ -251,6 +252,7 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
       contexts.windows.pause();
     }
     executor.begin(hart);
+    answers.beforeRun();
     StopReason reason = null;
     while (reason == null) {
       if (cache.isFull()) {
@@ -265,6 +267,7 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
           decide(
               executor.advance(stopRequested ? executor.count : Math.min(limit, sliceEnd)), limit);
     }
+    answers.afterRun();
     observed = reason == StopReason.DEBUGGER;
     return reason;
   }

@@ -154,6 +154,7 @@ final class Executor {
       if (position != NONE && loan != X87Loan.NONE && !renewLoan()) {
         position = NONE;
       }
+      cpu.setField(Cpu.END, end);
       cpu.setField(Cpu.LEFT, end - count + (position == NONE ? 0 : uncounted));
       cpu.setField(Cpu.PENDING, apic.pending() == LocalApic.NONE ? 0 : 1);
       cpu.setField(Cpu.OTHER_CONTEXT, cpu.has(Reg.EFER, Bits.EFER_SCE) ? contexts.otherBase() : 0);
@@ -337,10 +338,7 @@ final class Executor {
     };
   }
 
-  /**
-   * Executes a reading of the clock without decoding it, because a server's every fourth exit is
-   * one.
-   */
+  /** Executes a reading of the clock that generated code could not answer, without decoding it. */
   private Outcome readClock(int exit) {
     int length = exits.detail(exit);
     interpreter.readTime(length == Exit.RDTSC_BYTES ? Mnemonic.RDTSC : Mnemonic.RDTSCP);

@@ -17,6 +17,7 @@ import vmft.engine.Answers;
 import vmft.engine.Bus;
 import vmft.engine.CpuEngine;
 import vmft.engine.CpuState;
+import vmft.engine.CycleClock;
 import vmft.engine.EngineUnavailableException;
 import vmft.engine.GuestClock;
 import vmft.engine.GuestMemory;
@@ -46,10 +47,11 @@ public abstract class TranslatingEngine<S extends CpuState> implements CpuEngine
   protected final AnswerQueue answers;
 
   /**
-   * Has the {@link LoggedAnswers}. The garbage collector frees it, so they outlast {@link #close}.
+   * Has the {@link CycleClock} and the {@link LoggedAnswers}. The garbage collector frees it, so
+   * they outlast {@link #close}.
    */
   private final ByteBuffer answerMemory =
-      ByteBuffer.allocateDirect(LoggedAnswers.bytesFor(MAX_ANSWERS));
+      ByteBuffer.allocateDirect(AnswerQueue.bytesFor(MAX_ANSWERS));
 
   protected final Ram ram;
   protected final Observer observer = new Observer();
@@ -146,6 +148,11 @@ public abstract class TranslatingEngine<S extends CpuState> implements CpuEngine
 
   /** Where generated code finds the {@link LoggedAnswers}. */
   protected final long answersAddress() {
+    return cycleClockAddress() + CycleClock.BYTES;
+  }
+
+  /** Where generated code finds the {@link CycleClock}, which the answers follow. */
+  protected final long cycleClockAddress() {
     return Pointer.nativeValue(Native.getDirectBufferPointer(answerMemory));
   }
 

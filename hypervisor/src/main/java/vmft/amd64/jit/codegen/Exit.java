@@ -21,7 +21,10 @@ public enum Exit {
   READ_MISS,
   WRITE_MISS,
 
-  /** The instruction is {@code rdtsc} or {@code rdtscp}, without a prefix. */
+  /**
+   * The instruction is {@code rdtsc} or {@code rdtscp} without a prefix, and {@link ClockStub} has
+   * no answer.
+   */
   CLOCK,
   /** The interpreter has to execute the instruction. */
   INTERPRET,

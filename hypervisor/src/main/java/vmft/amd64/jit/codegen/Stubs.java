@@ -121,6 +121,9 @@ public final class Stubs {
    */
   final int unknownReturn;
 
+  /** See {@link ClockStub}. */
+  final int readClock;
+
   final StringStubs strings;
   final X87Stubs x87;
   final VectorStubs vectors;
@@ -161,6 +164,7 @@ public final class Stubs {
     e.add(RSP, -Long.BYTES); // the bottom of the stack stays
     lookup = x.position();
     e.jumpToTarget(false);
+    readClock = ClockStub.write(x);
     strings = new StringStubs(e);
     x87 = new X87Stubs(x);
     vectors = new VectorStubs(e);

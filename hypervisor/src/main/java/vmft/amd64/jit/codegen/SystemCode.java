@@ -47,8 +47,7 @@ final class SystemCode {
         if (hasPrefix || endsPage(op)) {
           return false;
         }
-        block.mayExit();
-        e.exit(block.exit(Exit.CLOCK, op.length), block.stubs.leave);
+        readClock(op);
       }
       case Code.RDPID_R64 -> read(op, Reg.TSC_AUX);
       case Code.MOV_R32M16_SREG, Code.MOV_R64M16_SREG -> {
@@ -148,6 +147,21 @@ final class SystemCode {
     x.memory(STORE, RAX, RBP, base);
     if (block.page.usesWindows()) {
       e.storePointer(pointer, RAX);
+    }
+  }
+
+  private void readClock(Op op) {
+    block.mayExit();
+    e.constant(RAX, block.uncounted);
+    x.call(block.stubs.readClock);
+    block.exitIf(NOT_EQUAL, Exit.CLOCK, op.length);
+    x.registers(MOV, false, RSI, RAX);
+    e.storeGuest(RAX, RSI);
+    x.shift(X86Assembler.SHR, true, RAX, Integer.SIZE);
+    e.storeGuest(X86Assembler.RDX, RAX);
+    if (op.mnemonic == Mnemonic.RDTSCP) {
+      loadRax(Reg.TSC_AUX);
+      e.storeGuest(X86Assembler.RCX, RAX);
     }
   }
 }

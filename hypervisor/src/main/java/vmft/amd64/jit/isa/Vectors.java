@@ -1,22 +1,22 @@
 package vmft.amd64.jit.isa;
 
-import vmft.amd64.Bits;
-import com.github.icedland.iced.x86.info.InstructionInfoFactory;
-import com.github.icedland.iced.x86.dec.Decoder;
-import java.util.stream.Stream;
-import java.util.HexFormat;
-import java.util.List;
 import static com.github.icedland.iced.x86.Mnemonic.*;
 
 import com.github.icedland.iced.x86.EncodingKind;
 import com.github.icedland.iced.x86.MemorySize;
 import com.github.icedland.iced.x86.OpKind;
 import com.github.icedland.iced.x86.Register;
+import com.github.icedland.iced.x86.dec.Decoder;
+import com.github.icedland.iced.x86.info.InstructionInfoFactory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import vmft.amd64.Bits;
 import vmft.amd64.Reg;
 import vmft.amd64.jit.memory.Access;
 import vmft.amd64.jit.memory.Cpu;

@@ -64,6 +64,12 @@ public final class Cpu {
   /** The state of x87 before and after a loan, as {@code fnsave} writes it. */
   public static final int X87_IMAGE = CONTEXT + 96;
 
+  /** The count of instructions at which {@link #LEFT} is 0. */
+  public static final int END = CONTEXT + 256;
+
+  /** The address of the engine's {@link vmft.engine.CycleClock}. */
+  public static final int CLOCK = CONTEXT + 264;
+
   private static final int BYTES = 2 << 20;
   private static final int CALLS_TOP = BYTES - 64;
 
