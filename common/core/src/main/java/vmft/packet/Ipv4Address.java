@@ -33,4 +33,16 @@ public record Ipv4Address(int bits) {
   public String toString() {
     return "%d.%d.%d.%d".formatted(bits >>> 24, bits >>> 16 & 255, bits >>> 8 & 255, bits & 255);
   }
+
+  // Each frame needs these two, and the generated ones are slow until C2 has compiled their caller.
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Ipv4Address it && it.bits == bits;
+  }
+
+  @Override
+  public int hashCode() {
+    return bits;
+  }
 }

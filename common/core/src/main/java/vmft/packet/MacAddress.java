@@ -63,4 +63,16 @@ public record MacAddress(long bits) {
   public String toString() {
     return HexFormat.ofDelimiter(":").formatHex(toBytes());
   }
+
+  // Each frame needs these two, and the generated ones are slow until C2 has compiled their caller.
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof MacAddress it && it.bits == bits;
+  }
+
+  @Override
+  public int hashCode() {
+    return Long.hashCode(bits);
+  }
 }

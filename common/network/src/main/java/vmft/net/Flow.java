@@ -56,4 +56,20 @@ public record Flow(int protocol, Ipv4Address peer, int peerPort, int guestPort) 
   public Flow withPeerPort(int port) {
     return new Flow(protocol, peer, port, guestPort);
   }
+
+  // Each frame needs these two, and the generated ones are slow until C2 has compiled their caller.
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Flow it
+        && it.peerPort == peerPort
+        && it.guestPort == guestPort
+        && it.protocol == protocol
+        && it.peer.equals(peer);
+  }
+
+  @Override
+  public int hashCode() {
+    return ((protocol * 31 + peer.bits()) * 31 + peerPort) * 31 + guestPort;
+  }
 }

@@ -71,9 +71,10 @@ public final class SwitchCore {
     fence.sentTo(destination, frame, nowMillis);
     OptionalInt known =
         destination.isMulticast() ? OptionalInt.empty() : table.portOf(destination, nowMillis);
-    return ports.stream()
-        .filter(out -> out != port && (known.isEmpty() || known.getAsInt() == out))
-        .toList();
+    if (known.isPresent()) {
+      return known.getAsInt() == port ? List.of() : List.of(known.getAsInt());
+    }
+    return ports.stream().filter(out -> out != port).toList();
   }
 
   /** The port behind which each address was last seen. */

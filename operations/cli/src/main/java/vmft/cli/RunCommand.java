@@ -30,6 +30,7 @@ import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
 import vmft.nbd.store.DiskCopy;
+import vmft.net.netty.LocalCable;
 import vmft.playback.Moment;
 import vmft.playback.TracedMachine;
 import vmft.protocol.ProtocolSettings;
@@ -365,11 +366,11 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
               TlsSettings.LOCAL_ONLY,
               Optional.empty(),
               sink::note);
-      Network network = Network.attach(ethernet.server().address(), input, TlsSettings.LOCAL_ONLY);
+      LocalCable cable = new LocalCable(ethernet.server(), input);
       return new Network(
-          network.cable(),
+          cable,
           () -> {
-            network.close();
+            cable.close();
             ethernet.close();
           });
     } catch (IOException e) {

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import vmft.net.Flow;
 import vmft.net.GatewayPort;
@@ -26,7 +27,12 @@ import vmft.packet.Ipv4Packet;
 import vmft.packet.MacAddress;
 import vmft.packet.UdpDatagram;
 
-/** Opens the published ports, and passes each frame of the guest to the part that handles it. */
+/**
+ * Opens the published ports, and passes each frame of the guest to the part that handles it.
+ *
+ * <p>The gateway has a thread of its own. While that sleeps, the switch's thread takes a turn for
+ * the frames that it brings, because a wake-up would cost more than a short answer does.
+ */
 final class Gateway implements AutoCloseable {
   /** As many as a few TCP connections of a Linux guest have under way. */
   private static final int QUEUE_BYTES = 8 << 20;
@@ -34,6 +40,10 @@ final class Gateway implements AutoCloseable {
   /** Then the sockets get their turn. More than one large frame of the guest is cut into. */
   private static final int FRAMES_PER_TURN = 64;
 
+  /** More bytes are a stream, whose work is worth a second thread. */
+  private static final int MAX_BORROWED_BYTES = 48 << 10;
+
+  private static final long AWAKE = Long.MIN_VALUE;
   private static final long WARNING_MILLIS = 60_000;
   private static final long RETRY_MILLIS = 3_000;
 
@@ -55,12 +65,26 @@ final class Gateway implements AutoCloseable {
   private long nextWarningMillis = Long.MIN_VALUE;
   private boolean refuses;
 
+  /** Its holder may use the gateway. */
+  private final ReentrantLock turn = new ReentrantLock();
+
+  /** When the gateway's thread wakes up by itself; {@link #AWAKE} if it will look at the frames. */
+  private volatile long sleepsUntilMillis = AWAKE;
+
+  /** A bug that another thread has met, for the gateway's thread to report; or null. */
+  private RuntimeException bug;
+
   // Shared with other threads.
   private final Queue<byte[]> frames = new ConcurrentLinkedQueue<>();
   private final AtomicInteger queuedBytes = new AtomicInteger();
   private final AtomicBoolean mayHaveMissedFrames = new AtomicBoolean();
+
+  /**
+   * Whether the gateway's thread must take a turn. A borrowed turn may swallow the poller's alarm.
+   */
+  private final AtomicBoolean hasNews = new AtomicBoolean();
+
   private volatile boolean reachesGuest;
-  private volatile boolean sleeps;
   private volatile List<Publication> wanted;
 
   /**
@@ -155,7 +179,7 @@ final class Gateway implements AutoCloseable {
   /** Changes the published ports. Open connections stay. Thread-safe. */
   void want(List<Publication> publications) {
     wanted = publications;
-    poller.wakeUp();
+    wakeUp();
   }
 
   /** A new port that cannot be opened must not cost the others their connections. */
@@ -214,9 +238,47 @@ final class Gateway implements AutoCloseable {
     }
   }
 
-  /** Must follow the last {@link #offer} of a batch. Thread-safe. */
-  void onOffered() {
-    if (sleeps && !frames.isEmpty()) {
+  /**
+   * Must follow the last {@link #offer} of a batch. Thread-safe.
+   *
+   * @param mayBorrow whether the caller has time for a turn; a guest's thread has not
+   * @return whether the caller has taken a turn, which may have given frames to the switch
+   */
+  boolean onOffered(boolean mayBorrow) {
+    if (frames.isEmpty() || sleepsUntilMillis == AWAKE) {
+      return false;
+    }
+    if (!mayBorrow || queuedBytes.get() > MAX_BORROWED_BYTES || !turn.tryLock()) {
+      wakeUp();
+      return false;
+    }
+    try {
+      if (sleepsUntilMillis != AWAKE) {
+        borrowTurn();
+      }
+      return true;
+    } finally {
+      turn.unlock();
+    }
+  }
+
+  private void borrowTurn() {
+    poller.setWaking(false);
+    try {
+      passFrames();
+      poller.poll();
+      tcp.flush();
+    } catch (RuntimeException e) {
+      bug = e;
+    }
+    poller.setWaking(true);
+    if (bug != null
+        || !frames.isEmpty()
+        || poller.dueMillis() < sleepsUntilMillis
+        || hasNews.get()
+        || namespace.isLost()
+        || guest.isFound() != reachesGuest) {
+      sleepsUntilMillis = AWAKE;
       poller.wakeUp();
     }
   }
@@ -224,7 +286,7 @@ final class Gateway implements AutoCloseable {
   /** The machine has a new primary or a new cable. Thread-safe. */
   void onTerm() {
     mayHaveMissedFrames.set(true);
-    poller.wakeUp();
+    wakeUp();
   }
 
   /** Thread-safe. */
@@ -234,7 +296,9 @@ final class Gateway implements AutoCloseable {
 
   /** Makes {@link #takeTurn} return. Thread-safe. */
   void wakeUp() {
-    poller.wakeUp();
+    if (!hasNews.getAndSet(true)) {
+      poller.wakeUp();
+    }
   }
 
   /**
@@ -243,10 +307,38 @@ final class Gateway implements AutoCloseable {
    * @throws IOException if the gateway cannot go on
    */
   void takeTurn() throws IOException {
-    sleeps = true; // before the look at the frames
-    poller.poll(/* mayWait= */ frames.isEmpty());
-    sleeps = false;
-    tcp.flush();
+    turn.lock();
+    try {
+      awaitWork();
+      hasNews.set(false);
+      if (bug != null) {
+        throw bug;
+      }
+      poller.poll();
+      tcp.flush();
+      passFrames();
+      if (namespace.isLost()) {
+        throw new IOException("its child process has ended");
+      }
+      followGuest();
+      followWish();
+    } finally {
+      turn.unlock();
+    }
+  }
+
+  private void awaitWork() {
+    long until = poller.dueMillis();
+    sleepsUntilMillis = until; // before the look at the frames
+    if (frames.isEmpty() && !hasNews.get()) {
+      turn.unlock();
+      poller.await(until);
+      turn.lock();
+    }
+    sleepsUntilMillis = AWAKE;
+  }
+
+  private void passFrames() {
     boolean wasFound = guest.isFound();
     for (int i = 0; i < FRAMES_PER_TURN && !frames.isEmpty(); i++) {
       byte[] frame = frames.remove();
@@ -257,11 +349,6 @@ final class Gateway implements AutoCloseable {
     if (guest.isFound() && (mayHaveMissedFrames.getAndSet(false) || !wasFound)) {
       tcp.repeat();
     }
-    if (namespace.isLost()) {
-      throw new IOException("its child process has ended");
-    }
-    followGuest();
-    followWish();
   }
 
   /**

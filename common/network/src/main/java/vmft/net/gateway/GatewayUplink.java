@@ -65,7 +65,7 @@ public final class GatewayUplink implements AutoCloseable {
           server.attach(
               "gateway",
               frame -> gateway.offer(frame),
-              () -> gateway.onOffered(),
+              () -> onOffered(server.isOwnThread()),
               () -> gateway.onTerm());
     } catch (IOException e) {
       gateway.close();
@@ -76,6 +76,12 @@ public final class GatewayUplink implements AutoCloseable {
 
   private Gateway newGateway() throws IOException {
     return new Gateway(publications, site, nameServers, frame -> port.receiveLater(frame), notes);
+  }
+
+  private void onOffered(boolean mayBorrow) {
+    if (gateway.onOffered(mayBorrow) && port != null) {
+      port.flush();
+    }
   }
 
   private void run() {

@@ -13,7 +13,10 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 
-/** Waits for the sockets and timers of one gateway, and owns those sockets. */
+/**
+ * Watches the sockets and timers of one gateway, and owns those sockets. One thread at a time uses
+ * it, while the gateway's own thread may be in {@link #await}.
+ */
 final class Poller implements AutoCloseable {
   static final int READABLE = 0x1;
   static final int WRITABLE = 0x4;
@@ -40,7 +43,14 @@ final class Poller implements AutoCloseable {
   final MessageBuffer buffer = new MessageBuffer();
 
   private final int epoll;
+
+  /**
+   * An epoll that has only {@link #epoll}, so that {@link #await} can be made deaf to all of it.
+   */
+  private final int door;
+
   private final int alarm;
+  private final Memory doorEvent = new Memory(EVENT_BYTES);
   private final Memory events = new Memory((long) MAX_EVENTS * EVENT_BYTES);
 
   /** By a key that is never reused. Descriptors are, so an old event could reach a new socket. */
@@ -55,7 +65,10 @@ final class Poller implements AutoCloseable {
 
   Poller() throws IOException {
     epoll = Libc.check(Libc.epoll_create1(Libc.CLOEXEC));
+    door = Libc.epoll_create1(Libc.CLOEXEC);
     try {
+      Libc.check(door);
+      Libc.check(control(door, ADD, epoll, 0, READABLE));
       alarm = Libc.check(Libc.eventfd(0, Libc.CLOEXEC | Libc.NONBLOCK));
       new NativeSocket(this, alarm).watch(READABLE | ON_CHANGE, ready -> {});
     } catch (IOException e) {
@@ -70,35 +83,52 @@ final class Poller implements AutoCloseable {
 
   /** Returns the socket's key. */
   long add(NativeSocket socket, int descriptor) throws IOException {
-    Libc.check(control(ADD, descriptor, ++lastKey, ON_CHANGE));
+    Libc.check(control(epoll, ADD, descriptor, ++lastKey, ON_CHANGE));
     sockets.put(lastKey, socket);
     return lastKey;
   }
 
   void watch(int descriptor, long key, int wanted) {
-    control(MODIFY, descriptor, key, wanted);
+    control(epoll, MODIFY, descriptor, key, wanted);
   }
 
   /** Closing would not do while a child process that is just starting shares the socket. */
   void remove(int descriptor, long key) {
-    control(DELETE, descriptor, key, 0);
+    control(epoll, DELETE, descriptor, key, 0);
     sockets.remove(key);
   }
 
-  private int control(int operation, int descriptor, long key, int wanted) {
+  private static int control(int set, int operation, int descriptor, long key, int wanted) {
     ByteBuffer event = ByteBuffer.allocate(EVENT_BYTES).order(ByteOrder.nativeOrder());
     return Libc.epoll_ctl(
-        epoll, operation, descriptor, event.putInt(wanted).putLong(KEY_OFFSET, key).array());
+        set, operation, descriptor, event.putInt(wanted).putLong(KEY_OFFSET, key).array());
   }
 
   void after(long delayMillis, Runnable action) {
     timers.add(new Timer(nowMillis() + delayMillis, action));
   }
 
+  /** When the next timer is due; {@link Long#MAX_VALUE} if there is none. */
+  long dueMillis() {
+    return timers.isEmpty() ? Long.MAX_VALUE : timers.peek().dueMillis;
+  }
+
+  /** Waits until a socket is ready, or until that time. */
+  void await(long dueMillis) {
+    long patience = Math.min(Integer.MAX_VALUE, Math.max(0, dueMillis - nowMillis()));
+    Libc.epoll_wait(door, doorEvent, 1, (int) patience);
+  }
+
+  /**
+   * Sets whether ready sockets end {@link #await}. They do not while another thread handles them.
+   */
+  void setWaking(boolean wakes) {
+    control(door, MODIFY, epoll, 0, wakes ? READABLE : 0);
+  }
+
   /** Handles the sockets that are ready and the timers that are due. */
-  void poll(boolean mayWait) {
-    long patience = timers.isEmpty() ? -1 : Math.max(0, timers.peek().dueMillis - nowMillis());
-    int ready = Libc.epoll_wait(epoll, events, MAX_EVENTS, mayWait ? (int) patience : 0);
+  void poll() {
+    int ready = Libc.epoll_wait(epoll, events, MAX_EVENTS, 0);
     for (long at = 0; at < (long) ready * EVENT_BYTES; at += EVENT_BYTES) {
       NativeSocket socket = sockets.get(events.getLong(at + KEY_OFFSET));
       if (socket != null) {
@@ -111,7 +141,7 @@ final class Poller implements AutoCloseable {
     }
   }
 
-  /** Ends the wait of {@link #poll}. Thread-safe. */
+  /** Ends {@link #await}, unless {@link #poll} comes first. Thread-safe. */
   synchronized void wakeUp() {
     if (!closed) {
       Libc.write(alarm, ONE, ONE.length);
@@ -124,5 +154,6 @@ final class Poller implements AutoCloseable {
     closed = true;
     List.copyOf(sockets.values()).forEach(NativeSocket::close);
     Libc.close(epoll);
+    Libc.close(door);
   }
 }

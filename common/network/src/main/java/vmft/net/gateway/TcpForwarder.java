@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import vmft.net.Flow;
 import vmft.net.GatewayPort;
+import vmft.net.LateAcks;
 import vmft.net.OwnConnections;
 import vmft.net.Segment;
 import vmft.net.gateway.NativeSocket.Option;
@@ -35,6 +36,9 @@ final class TcpForwarder {
   /** Finds a free port even if nine of ten are in use. */
   private static final int MAX_PORT_ATTEMPTS = 200;
 
+  /** The longest wait of an acknowledgement in {@link LateAcks}. Linux would allow itself 40. */
+  private static final long LATE_ACK_MILLIS = 4;
+
   private static final int FIRST_PORT = 1024;
 
   /** With Linux's nine probes, a dead peer is noticed after 100 s. */
@@ -47,6 +51,8 @@ final class TcpForwarder {
   private final GatewayUplink.Site site;
   private final Consumer<IOException> failures;
   private final OwnConnections own = new OwnConnections();
+  private final LateAcks lateAcks;
+  private boolean releasesAcks;
   private final Map<Flow, Connection> connections = new HashMap<>();
 
   /** By the server's address, as the guest sees it. */
@@ -69,6 +75,7 @@ final class TcpForwarder {
     this.nameServers = nameServers;
     this.site = site;
     this.failures = failures;
+    lateAcks = new LateAcks(segment -> guest.send(segment.bytes()));
   }
 
   /** Forwards the connections to an unbound socket, which this binds. */
@@ -115,6 +122,7 @@ final class TcpForwarder {
     if (connection != null && !connection.relayed) {
       connection.duringHandshake(segment, isOwn);
     } else if (isOwn || site == GatewayUplink.Site.SINGLE_SWITCH) {
+      lateAcks.fromGuest(flow, segment);
       namespace.send(segment.bytes());
     }
     if (connection != null && verdict == OwnConnections.Verdict.KEEPALIVE) {
@@ -125,19 +133,31 @@ final class TcpForwarder {
   /** Sends the kernel's segments to the guest. Each costs a log entry, so needless ones stay. */
   void flush() {
     Segment previous = null;
+    Flow previousFlow = null;
     for (byte[] frame = namespace.receive(); frame != null; frame = namespace.receive()) {
       Segment segment = Segment.parse(frame).orElse(null);
       if (segment != null) {
-        own.toGuest(Flow.toGuest(frame).orElseThrow(), segment);
-        if (previous != null && !previous.isSupersededBy(segment)) {
-          guest.send(previous.bytes());
+        Flow flow = Flow.toGuest(frame).orElseThrow();
+        own.toGuest(flow, segment);
+        if (previous != null && !(flow.equals(previousFlow) && previous.isSupersededBy(segment))) {
+          lateAcks.toGuest(previousFlow, previous);
         }
         previous = segment;
+        previousFlow = flow;
       }
     }
     if (previous != null) {
-      guest.send(previous.bytes());
+      lateAcks.toGuest(previousFlow, previous);
     }
+    if (!lateAcks.isEmpty() && !releasesAcks) {
+      releasesAcks = true;
+      poller.after(LATE_ACK_MILLIS, this::releaseAcks);
+    }
+  }
+
+  private void releaseAcks() {
+    releasesAcks = false;
+    lateAcks.releaseAll();
   }
 
   /** Thread-safe. */

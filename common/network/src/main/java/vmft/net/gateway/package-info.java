@@ -9,8 +9,8 @@
  * vmft.net.gateway.Namespace}. So Linux repairs the frames that a takeover loses, and waits for a
  * guest that pauses. This package only copies bytes between sockets, and translates datagrams.
  *
- * <p>{@link vmft.net.gateway.GatewayUplink} is the way in. All other classes are confined to its
- * thread, unless they say otherwise.
+ * <p>{@link vmft.net.gateway.GatewayUplink} is the way in. All other classes are for the thread
+ * that has the turn of their {@code Gateway}, unless they say otherwise.
  *
  * <p>Timeouts and limits that clients can notice:
  *

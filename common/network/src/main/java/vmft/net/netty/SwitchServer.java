@@ -199,6 +199,11 @@ public final class SwitchServer implements AutoCloseable {
     return (InetSocketAddress) listener.localAddress();
   }
 
+  /** Whether the caller is the thread that reads the switch's connections. */
+  public boolean isOwnThread() {
+    return thread.next().inEventLoop();
+  }
+
   /** The ports in use, by number. */
   public List<PortStatus> ports() {
     return ports.values().stream().map(Port::status).toList();

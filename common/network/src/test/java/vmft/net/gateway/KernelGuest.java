@@ -110,7 +110,14 @@ final class KernelGuest implements AutoCloseable {
                     new NameServers(resolvConf),
                     own,
                     notes::add));
-    server.open(machine, own, uplink::fault);
+    Runnable enter = hosts.entrance();
+    server.open(
+        machine,
+        own,
+        () -> {
+          enter.run(); // this thread opens sockets for the gateway, once it has greeted a replica
+          return uplink.fault();
+        });
     uplinks.add(uplink);
     gateways.put(name, new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()));
   }

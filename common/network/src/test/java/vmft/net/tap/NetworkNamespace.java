@@ -28,6 +28,12 @@ public final class NetworkNamespace implements AutoCloseable {
 
   private static native int unshare(int flags) throws LastErrorException;
 
+  private static native int open(String path, int flags) throws LastErrorException;
+
+  private static native int setns(int file, int kind) throws LastErrorException;
+
+  private static native int close(int file);
+
   /** Skips the test if this computer or user cannot have namespaces and TAP interfaces. */
   public static NetworkNamespace create() throws Exception {
     assumeThat(Path.of("/dev/net/tun")).as("TAP interfaces").exists();
@@ -48,6 +54,16 @@ public final class NetworkNamespace implements AutoCloseable {
   /** Names this namespace to {@code ip link set … netns}. */
   String id() throws Exception {
     return call(() -> Path.of("/proc/thread-self").toRealPath().getFileName().toString());
+  }
+
+  /** An action that moves the thread that runs it into this namespace. */
+  public Runnable entrance() throws Exception {
+    String path = "/proc/" + id() + "/ns/net";
+    return () -> {
+      int file = open(path, 0);
+      setns(file, CLONE_NEWNET);
+      close(file);
+    };
   }
 
   /** Calls the action inside the namespace. */
