@@ -111,7 +111,7 @@ record Lineup(
 
   /** The architecture whose guest a contender uses. Native packages are the same for all. */
   Architecture guestOf(String contender) {
-    return contender.equals(NATIVE) ? architectures.get(0) : architectureOf(contender);
+    return contender.startsWith(NATIVE) ? architectures.get(0) : architectureOf(contender);
   }
 
   /** Each vmft in each of these ways, and QEMU. */

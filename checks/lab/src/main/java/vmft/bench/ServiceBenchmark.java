@@ -44,6 +44,7 @@ record ServiceBenchmark(
   private static final String PRIMARY = ", primary";
   private static final String PRIMARY_HOST = ", primary's host";
   private static final String WAY = ", CPU beside the guest";
+  private static final String PASST = "native behind passt";
   private static final String LOG = ", log";
   private static final String IDLE_LOG = ", idle log";
 
@@ -86,6 +87,9 @@ record ServiceBenchmark(
     if (Lab.isPresent()) {
       machines.addAll(lineup.forEachArchitecture(AT_ADDRESS));
     }
+    if (Lab.isPresent() && service == Service.NGINX && !only.contains(ONLY_ADDRESS)) {
+      machines.add(PASST); // on loopback, it would only splice sockets
+    }
     lineup.takeTurns(machines, this::run);
     for (Load load : service.loads()) {
       Sheet sheet = sheet(load);
@@ -127,8 +131,8 @@ record ServiceBenchmark(
     }
     try (Session server = new Session(contender, command(contender, port))) {
       int warmUp = contender.endsWith(Lineup.VMFT) ? 20 : 2;
-      ServiceClient client =
-          new ServiceClient(service, packagesOf(contender), server, "127.0.0.1", port);
+      String host = contender.equals(PASST) ? Lab.ADDRESS_OF_A : "127.0.0.1";
+      ServiceClient client = new ServiceClient(service, packagesOf(contender), server, host, port);
       client.prepare();
       applyLoads(
           client,
@@ -144,6 +148,19 @@ record ServiceBenchmark(
       return Programs.concat(
           List.of("env", "VMFT_VOLUME=" + data),
           packagesOf(contender).command(service.script("", "serve", port)));
+    }
+    if (contender.equals(PASST)) {
+      String script =
+          """
+          touch "$0" && unshare --net="$0" true
+          pasta -fq4 --runas 0 --netns-only --no-netns-quit --config-net -i eth0 -a 10.0.2.15 -g 10.0.2.2 -t %d --netns "$0" &
+          exec nsenter --net="$0" env SERVER=0.0.0.0 "$@"
+          """
+              .formatted(port);
+      return Programs.concat(
+          Programs.concat(
+              Lab.on("a"), "unshare", "--mount", "sh", "-ec", script, data + "/network"),
+          command(Lineup.NATIVE, port));
     }
     Path image = data.resolve("volume.img");
     DurableFile.resize(image, 1L << 30);
