@@ -1,6 +1,7 @@
 package vmft.replay;
 
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import vmft.engine.StopReason;
 import vmft.log.LogEntry;
 
@@ -60,11 +61,15 @@ public final class RunLoop {
    * @throws DivergenceException if machine and log disagree
    */
   public Turn turn(long now, long bound) {
-    return turn(now, bound, () -> {});
+    return turn(now, bound, machine::run);
   }
 
-  /** The same with a step before the guest runs, which a turn of an idle guest is spared. */
-  public Turn turn(long now, long bound, Runnable beforeRun) {
+  /**
+   * The same for a caller that acts around each run, which a turn of an idle guest is spared.
+   *
+   * @param runner calls {@link ReplayableMachine#run} with its argument
+   */
+  public Turn turn(long now, long bound, LongFunction<StopReason> runner) {
     long requests = machine.diskRequestsMade();
     boolean more = applyEvents(now);
     if (machine.poweredOff()) {
@@ -81,8 +86,7 @@ public final class RunLoop {
     if (limit <= machine.count()) {
       return Turn.AT_HORIZON;
     }
-    beforeRun.run();
-    StopReason reason = machine.run(limit);
+    StopReason reason = runner.apply(limit);
     events.settle(machine, outputs);
     if (reason == StopReason.DEAD && events.revives()) {
       var unused = applyEvents(now); // callers would take a dead machine for the end of the log

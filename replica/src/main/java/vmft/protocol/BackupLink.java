@@ -18,7 +18,6 @@ import vmft.log.Invariants;
 import vmft.log.LogEntry;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
-import vmft.packet.Contact;
 import vmft.protocol.FailureDetector.Signal;
 import vmft.protocol.FailureDetector.Suspicion;
 
@@ -42,27 +41,6 @@ final class BackupLink {
   /** Longer than a healthy backup waits for its disk. */
   private static final long MAX_STANDSTILL = TimeUnit.SECONDS.toNanos(10);
 
-  /**
-   * A new pair keeps its roles for this many limits, so that a network that comes and goes does not
-   * move the machine each time.
-   */
-  private static final int NETWORK_STAY = 5;
-
-  /**
-   * Network limits for which a backup must have better contact than a primary that still has some.
-   * The replicas notice a returning router or a new neighbour one after the other.
-   */
-  private static final int CONTACT_LIMITS = 3;
-
-  /** Network limits for which a backup may have worse contact before a spare should replace it. */
-  private static final int CUT_OFF_LIMITS = 5;
-
-  /**
-   * Longer than the backup needs to notice that the disk's server is gone. It must not take the
-   * machine over when that returns without power: only the primary can repeat what it has lost.
-   */
-  private static final long DISK_LIMIT = TimeUnit.SECONDS.toNanos(40);
-
   /** A longer time between two turns means that this process itself stood still. */
   private static final long MAX_TURN = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -75,11 +53,6 @@ final class BackupLink {
   private static final long MAX_PAUSE = TimeUnit.SECONDS.toNanos(1);
 
   private static final int SNAPSHOTS_TO_MAX_PAUSE = 10;
-
-  /**
-   * More than a commit needs before its answer. A batch for each further one only costs CPU time.
-   */
-  static final int MAX_URGENT_FLUSHES = 16;
 
   private record Unacknowledged(LogPosition end, int bytes, long horizon, long sentAt) {}
 
@@ -97,18 +70,11 @@ final class BackupLink {
   private final LagMeter lag = new LagMeter();
   private final Throttle throttle = new Throttle();
 
-  /** Null until the backup has accepted the pairing, like the next three. */
+  private final BatchSchedule schedule;
+
+  // Null until the backup has accepted the pairing
   private Partner partner;
-
-  private BackupAdvantage network;
-  private BackupAdvantage betterContact;
-  private Contact contact = Contact.NONE;
-
-  /** The last time at which the backup's contact was as good as the primary's. */
-  private long equalContactAt;
-
-  private boolean cutOff;
-  private BackupAdvantage disk;
+  private BackupReach reach;
   private Lateness lateness;
 
   /** What the backup knows of the machine's members. */
@@ -148,17 +114,6 @@ final class BackupLink {
   /** The time from the newest acknowledged batch to its acknowledgement. */
   private long acknowledgedAfter;
 
-  /** Whether someone waits for the next batch. */
-  private boolean urgent;
-
-  private long flushesSinceOutput;
-  private long lastBatchAt;
-  private long lastHorizon;
-  private LogPosition lastReleasedEnd = LogPosition.START;
-
-  /** Whether the next batch would repeat the last one, apart from entries and time. */
-  private boolean idle;
-
   private long executed;
 
   /** For how long the backup has executed nothing although it could. */
@@ -196,6 +151,7 @@ final class BackupLink {
     this.settings = settings;
     this.clock = clock;
     this.patience = patience;
+    this.schedule = new BatchSchedule(settings, unsent, takesOver);
   }
 
   // ---- pairing ---------------------------------------------------------------------------------
@@ -227,8 +183,7 @@ final class BackupLink {
     end = logEnd;
     sentEnd = logEnd;
     acknowledgedEnd = logEnd;
-    lastHorizon = count;
-    lastBatchAt = now;
+    schedule.onSnapshot(now, count);
     lastTurnAt = now;
   }
 
@@ -237,11 +192,7 @@ final class BackupLink {
         new Partner(Heartbeat.Sender.BACKUP, id(), identity, settings.silence(), patience, now);
     partner.setJoining(true);
     throttle.setJoining(true);
-    long limit = settings.networkLimit().toNanos();
-    network = new BackupAdvantage(limit, now + NETWORK_STAY * limit, now);
-    betterContact = new BackupAdvantage(CONTACT_LIMITS * limit, now + NETWORK_STAY * limit, now);
-    equalContactAt = now;
-    disk = new BackupAdvantage(DISK_LIMIT, now, now);
+    reach = new BackupReach(settings.networkLimit().toNanos(), now);
     lateness = new Lateness(settings.silence().heartbeatInterval().toNanos(), now);
   }
 
@@ -271,6 +222,7 @@ final class BackupLink {
     partner.setJoining(false);
     throttle.setJoining(false);
     protectedFrom = end;
+    schedule.onProtected();
   }
 
   /** Whether a takeover by this backup would be quick. */
@@ -321,41 +273,11 @@ final class BackupLink {
     }
     unsent.append(entry);
     end = end.plus(1);
-    if (entry instanceof LogEntry.OutputProduced) {
-      flushesSinceOutput = 0;
-    }
-    urgent |= entry instanceof LogEntry.OutputProduced || entry instanceof LogEntry.PoweredOff;
+    schedule.onEntry(entry);
   }
 
-  /** The arguments are those that {@link #takeBatch} would get now. */
-  void onProgress(long count, LogPosition released) {
-    idle = protectedFrom != null && count == lastHorizon && released.equals(lastReleasedEnd);
-  }
-
-  private long keepAliveInterval() {
-    return (idle ? settings.log().idleInterval() : settings.log().keepAliveInterval()).toNanos();
-  }
-
-  /** Makes the next batch due, unless no client seems to wait for the guest's flushes. */
-  void onFlushRequested() {
-    urgent |= ++flushesSinceOutput <= MAX_URGENT_FLUSHES;
-  }
-
-  /**
-   * Whether a batch is due. The last instructions before a guest went idle need none of their own:
-   * the entry that wakes it or the keep-alive reports them, which halves the batches of an idle
-   * guest.
-   *
-   * @param running whether the guest runs on at once
-   */
-  boolean flushDue(long now, long count, boolean running) {
-    long waited = now - lastBatchAt;
-    return (urgent && (!running || waited >= settings.log().busyInterval().toNanos()))
-        || unsent.sizeInBytes() >= settings.log().maxBatchBytes()
-        || waited >= keepAliveInterval()
-        || (waited >= settings.log().flushInterval().toNanos()
-            && !takesOver
-            && (unsent.sizeInBytes() > 0 || (running && count > lastHorizon)));
+  BatchSchedule schedule() {
+    return schedule;
   }
 
   /**
@@ -367,9 +289,9 @@ final class BackupLink {
    * @param common every other backup has the log up to here
    */
   Batch takeBatch(long now, long count, LogPosition released, LogPosition common) {
-    long horizon = takesOver ? lastHorizon : count;
+    long horizon = takesOver ? schedule.lastHorizon() : count;
     LogPosition releasedEnd = takesOver ? end : released;
-    Invariants.checkAtMost(lastHorizon, horizon, "replay horizon never shrinks");
+    Invariants.checkAtMost(schedule.lastHorizon(), horizon, "replay horizon never shrinks");
     int entries = unsent.entryCount();
     byte[] packed = unsent.take();
     LogPosition commonEnd = common.isAtLeast(end) ? end : common;
@@ -381,11 +303,8 @@ final class BackupLink {
       unacknowledged.addLast(new Unacknowledged(sentEnd, packed.length, horizon, now));
       unacknowledgedBytes += packed.length;
     }
-    urgent = false;
-    lastBatchAt = now;
-    lastHorizon = horizon;
-    lastReleasedEnd = releasedEnd;
-    onProgress(count, released);
+    schedule.onBatch(now, horizon, releasedEnd);
+    schedule.onProgress(count, released);
     lag.onHorizon(horizon, now);
     return batch;
   }
@@ -430,10 +349,7 @@ final class BackupLink {
     storedEnd = ack.storedEnd();
     lateness.onHeard(now);
     lateness.onAcknowledged(storedEnd, executed);
-    contact = ack.contact();
-    network.onBackup(ack.networkConnected());
-    betterContact.onBackup(ack.networkConnected());
-    disk.onBackup(obstacle != Obstacle.DISK_UNREACHABLE);
+    reach.onReport(ack, obstacle != Obstacle.DISK_UNREACHABLE);
     // A backup that catches up may have a full buffer. It receives nothing until it has room.
     boolean stalls = protectedFrom != null && (!catchesUp || delay(now) > Patience.MAXIMUM);
     partner.onMessage(Signal.ACKNOWLEDGEMENTS, stalls ? now - delay(now) : now, now);
@@ -490,13 +406,8 @@ final class BackupLink {
     return Math.max(silenceLimit, patience.limit(now));
   }
 
-  /** How well the backup reaches the clients' network. */
-  Contact contact() {
-    return contact;
-  }
-
-  boolean reachesDisk() {
-    return disk.backupReaches();
+  BackupReach reach() {
+    return reach;
   }
 
   /** Why the backup could not take over now. */
@@ -512,22 +423,6 @@ final class BackupLink {
   /** Whether the backup's replay is stuck, so that no takeover would ever end. */
   boolean isStuck() {
     return standstill >= MAX_STANDSTILL;
-  }
-
-  /**
-   * See {@link BackupAdvantage#exists}. Also notes whether the backup is the one that is cut off.
-   */
-  boolean reachesMoreClients(Contact ofPrimary, long now) {
-    equalContactAt = contact.isWorseThan(ofPrimary) ? equalContactAt : now;
-    cutOff = now - equalContactAt >= CUT_OFF_LIMITS * settings.networkLimit().toNanos();
-    boolean alone = network.exists(ofPrimary != Contact.NONE, now);
-    boolean better = betterContact.exists(!ofPrimary.isWorseThan(contact), now);
-    return alone || better;
-  }
-
-  /** See {@link BackupAdvantage#exists}. */
-  boolean aloneReachesDisk(boolean primaryReaches, long now) {
-    return disk.exists(primaryReaches, now);
   }
 
   /**
@@ -566,7 +461,7 @@ final class BackupLink {
     boolean behind = hasState && lag.lag(now) > 0;
     standstill = behind ? standstill + Math.min(now - lastTurnAt, MAX_TURN) : 0;
     lastTurnAt = now;
-    throttle.onTurn(now, behind && !isStuck() ? lag(now) : 0, lastHorizon, executed);
+    throttle.onTurn(now, behind && !isStuck() ? lag(now) : 0, schedule.lastHorizon(), executed);
   }
 
   void onOutput(LogPosition entry, long awaitedCount) {
@@ -606,18 +501,7 @@ final class BackupLink {
   }
 
   long nextDeadline() {
-    long flushAt =
-        lastBatchAt
-            + (unsent.sizeInBytes() > 0
-                ? settings.log().flushInterval().toNanos()
-                : keepAliveInterval());
-    long next = Math.min(partner.nextDeadline(), throttle.restsUntil());
-    if (urgent) {
-      return Math.min(next, lastBatchAt + settings.log().busyInterval().toNanos());
-    }
-    return idle && unsent.sizeInBytes() == 0 && settings.hasRareKeepAlives()
-        ? next
-        : Math.min(next, flushAt);
+    return Math.min(Math.min(partner.nextDeadline(), throttle.restsUntil()), schedule.dueAt());
   }
 
   // ---- figures ---------------------------------------------------------------------------------
@@ -628,7 +512,7 @@ final class BackupLink {
 
   Roster.Entry entry() {
     return new Roster.Entry(
-        id().text(), peer.host(), obstacle() == Obstacle.NONE, lateness.pace(), cutOff);
+        id().text(), peer.host(), obstacle() == Obstacle.NONE, lateness.pace(), reach.isCutOff());
   }
 
   /** As far as this backup is concerned, outputs with entries before this position may leave. */

@@ -66,6 +66,11 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   LogPosition logEnd;
 
+  /** Whether the host can share runs, and whether it is calling {@link #duringRun}. */
+  private boolean hostShares;
+
+  private boolean isDuringRun;
+
   boolean completedWritesStay = true;
   boolean diskSick;
 
@@ -421,7 +426,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   /** The guest has requested a flush of a separate disk, which the backup should start now, too. */
   public void onFlushRequested() {
-    backups.forEach(BackupLink::onFlushRequested);
+    backups.forEach(it -> it.schedule().onFlushRequested());
     checkInvariants();
   }
 
@@ -528,6 +533,49 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     checkInvariants();
   }
 
+  /** Tells that the host has threads that can act while the guest runs; see {@link #sharesRun}. */
+  public void allowSharedRuns() {
+    hostShares = true;
+  }
+
+  /**
+   * Whether other threads may pass acknowledgements and call {@link #duringRun} while the guest
+   * runs. That spares the guest's thread the stops and the system calls of each batch. It is
+   * limited to a plain primary, because nothing that it does then needs the machine.
+   */
+  public boolean sharesRun() {
+    return hostShares
+        && current instanceof Primary primary
+        && !primary.plansChange()
+        && newcomer == null
+        && offReason == null;
+  }
+
+  boolean leavesBatchToRun() {
+    return sharesRun() && !isDuringRun;
+  }
+
+  /**
+   * Sends the batches that are due during a shared run.
+   *
+   * @param count where the run has begun
+   * @return when to call this again
+   */
+  public long duringRun(long now, long count) {
+    advance(now);
+    if (!sharesRun()) {
+      return now;
+    }
+    long before = log.sentBatches();
+    isDuringRun = true;
+    current.afterRun(now, count, true);
+    isDuringRun = false;
+    checkInvariants();
+    // A further batch is likely, and to ask for an earlier call would cost the guest a system call.
+    long next = now + shared.settings().log().busyInterval().toNanos();
+    return log.sentBatches() > before ? Math.min(next, nextDeadline()) : nextDeadline();
+  }
+
   void release() {
     if (state().isLive()) {
       shared.outputs().release(output -> act(new Action.Release(output)));
@@ -540,12 +588,11 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     return newcomer == null ? due : Math.min(due, newcomer.nextDeadline());
   }
 
-  /** When a running guest must stop, so that the backup learns how far it may replay. */
+  /** When a run that begins now must end, so that the backup learns how far it may replay. */
   public long runDeadline(long now) {
-    long due = nextDeadline();
     return current instanceof WithBackup || newcomer != null
-        ? Math.min(due, now + shared.settings().log().flushInterval().toNanos())
-        : due;
+        ? now + shared.settings().log().flushInterval().toNanos()
+        : Long.MAX_VALUE;
   }
 
   @Override

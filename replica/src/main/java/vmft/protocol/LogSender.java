@@ -22,12 +22,18 @@ final class LogSender {
    * @param all whether the backup needs the whole log now
    */
   void send(BackupLink backup, long now, long count, boolean running, boolean all) {
+    BatchSchedule.Guest guest =
+        !running
+            ? BatchSchedule.Guest.STANDS
+            : live.leavesBatchToRun() ? BatchSchedule.Guest.RUNS_SHARED : BatchSchedule.Guest.RUNS;
     LogPosition released = live.shared.outputs().releasedEnd();
     if (running) {
       backup.onGuestRan();
     }
-    backup.onProgress(count, released);
-    if (all || backup.flushDue(now, count, running)) {
+    backup.schedule().onProgress(count, released);
+    boolean sends = all || backup.schedule().isDue(now, count, guest);
+    backup.schedule().onDecided(guest, sends);
+    if (sends) {
       Batch batch = backup.takeBatch(now, count, released, endOfOtherThan(backup));
       sentBytes += batch.entries().length;
       sentBatches++;

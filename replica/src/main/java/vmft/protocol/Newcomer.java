@@ -169,7 +169,7 @@ final class Newcomer {
 
   /** Whether the machine would not lose its clients if it moved to the backup. */
   private boolean reachesClients() {
-    return !backup.contact().isWorseThan(live.contact());
+    return !backup.reach().contact().isWorseThan(live.contact());
   }
 
   /**

@@ -60,13 +60,13 @@ record PlannedChange(Kind kind, BackupLink backup, String why, boolean servesNob
               "the arbiter has no majority; start its servers, and check their disks: "
                   + arbiter.servers()));
     }
-    if (dropsAll() && contact == Contact.NONE && backup.contact() != Contact.NONE) {
+    if (dropsAll() && contact == Contact.NONE && backup.reach().contact() != Contact.NONE) {
       return Optional.of(
           new Objection(
               Objection.Cause.BACKUP_NEEDED,
               "only the backup reaches the clients' network; use vmft failover"));
     }
-    if (dropsAll() && !diskReachable && backup.reachesDisk()) {
+    if (dropsAll() && !diskReachable && backup.reach().reachesDisk()) {
       return Optional.of(
           new Objection(
               Objection.Cause.BACKUP_NEEDED,
@@ -95,7 +95,7 @@ record PlannedChange(Kind kind, BackupLink backup, String why, boolean servesNob
     if (backup.obstacle() != Obstacle.NONE) {
       return Optional.of(new Objection(Objection.Cause.BACKUP_UNFIT, backup.obstacle().text()));
     }
-    if (backup.contact().isWorseThan(contact)) {
+    if (backup.reach().contact().isWorseThan(contact)) {
       return Optional.of(
           new Objection(
               Objection.Cause.BACKUP_UNFIT, "the backup does not reach the clients' network"));

@@ -57,7 +57,7 @@ final class Primary extends WithBackup {
     return backups.stream()
         .min(
             Comparator.comparing((BackupLink it) -> it.obstacle() != Obstacle.NONE)
-                .thenComparing(BackupLink::contact, Comparator.reverseOrder())
+                .thenComparing(it -> it.reach().contact(), Comparator.reverseOrder())
                 .thenComparing(it -> it.entry().pace() == Roster.Pace.SLOW))
         .orElseThrow();
   }
@@ -83,9 +83,9 @@ final class Primary extends WithBackup {
     boolean clientsLost = false;
     diskLost = false;
     for (BackupLink backup : backups) {
-      clientsLost |= backup.reachesMoreClients(live.contact(), now);
+      clientsLost |= backup.reach().reachesMoreClients(live.contact(), now);
       diskLost |=
-          backup.aloneReachesDisk(live.diskReachable(), now)
+          backup.reach().aloneReachesDisk(live.diskReachable(), now)
               || (live.diskSick && backup.obstacle() == Obstacle.NONE);
     }
     if (change != null || now < live.nextOwnPlanAt) {
@@ -105,6 +105,10 @@ final class Primary extends WithBackup {
                       "it has replayed nothing for 10 s",
                       false));
     }
+  }
+
+  boolean plansChange() {
+    return change != null;
   }
 
   boolean isLeavingDisk() {

@@ -43,7 +43,7 @@ public record ProtocolSettings(
    * How the log travels, and how much of it may be under way.
    *
    * @param busyInterval how long outputs may wait to share a batch while the guest runs on. Each
-   *     batch costs the guest's thread a system call, and a stop for the acknowledgement.
+   *     batch costs both hosts system calls and wake-ups.
    * @param flushInterval how long log entries may wait to share a batch
    * @param keepAliveInterval maximum time between two batches, and between two acknowledgements
    * @param idleInterval the same while a protected machine has nothing new to report

@@ -265,7 +265,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
   }
 
   /** The time of the last call that had one. */
-  final long now() {
+  public final long now() {
     return now;
   }
 

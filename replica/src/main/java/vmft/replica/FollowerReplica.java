@@ -299,7 +299,13 @@ public final class FollowerReplica extends Replica {
 
       disk.retryIfDue(now);
       RunLoop.Turn turn =
-          loop.turn(now, Long.MAX_VALUE, () -> ports.stopGuestAt(protocol.nextDeadline()));
+          loop.turn(
+              now,
+              Long.MAX_VALUE,
+              limit -> {
+                ports.stopGuestAt(protocol.nextDeadline());
+                return machine.run(limit);
+              });
       if (!protocol.takesOver()) { // otherwise the successor repeats the outstanding requests
         disk.submitNew();
       }

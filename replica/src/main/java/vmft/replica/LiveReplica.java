@@ -14,6 +14,7 @@ import vmft.core.Note;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.engine.GuestClock;
+import vmft.engine.StopReason;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.OutputKind;
@@ -90,6 +91,12 @@ public final class LiveReplica extends Replica {
   /** When the last turn began, if the guest has run on since. */
   private long runningSince = NOT_RUNNING;
 
+  /** The count at which the present shared run has begun; {@link #NOT_RUNNING} outside of one. */
+  private long sharedFrom = NOT_RUNNING;
+
+  /** When the present run must end, whatever other threads do meanwhile. */
+  private long runEndsAt;
+
   /**
    * What the machine has exchanged with the outside before this replica runs it.
    *
@@ -122,6 +129,9 @@ public final class LiveReplica extends Replica {
     this.watchdog =
         ports.watchdog().map(it -> new Watchdog(it, () -> consoleTail().last())).orElse(null);
     machine.answerLive(clock);
+    if (ports.canShareRuns()) {
+      protocol.allowSharedRuns();
+    }
   }
 
   private final class WatchedGuest implements Watchdog.Guest {
@@ -286,7 +296,8 @@ public final class LiveReplica extends Replica {
   // ---- the duty cycle --------------------------------------------------------------------------
 
   @Override
-  long takeTurn(long now) {
+  long takeTurn(long start) {
+    long now = start;
     if (!hasTurned) {
       hasTurned = true;
       advanceStore(now); // or the outputs of this turn would leave without waiting for the store
@@ -298,6 +309,7 @@ public final class LiveReplica extends Replica {
     tickProtocol(now);
     boolean sending = snapshots.sendPart();
     boolean ran = runIfAllowed(now);
+    now = protocol.now(); // later after a shared run
     if (protocol.mayRun() && now >= announceAt) {
       announce(now);
     }
@@ -306,7 +318,7 @@ public final class LiveReplica extends Replica {
     ports.tether().afterTurn(this);
     diskHandOver.openOncePaired();
     if (ran || sending) {
-      return now;
+      return start;
     }
     return Math.min(Math.min(protocol.nextDeadline(), durability.nextDeadline(now)), guestDue(now));
   }
@@ -374,10 +386,12 @@ public final class LiveReplica extends Replica {
     }
   }
 
-  /** An acknowledgement has released its outputs already, and an idle guest waits for none. */
+  /**
+   * An acknowledgement has released its outputs already. Only a guest that is held waits for one.
+   */
   @Override
   public boolean needsTurn(long now) {
-    return state() != ReplicaState.PRIMARY || !guestIsIdle;
+    return state() != ReplicaState.PRIMARY || (!guestIsIdle && sharedFrom == NOT_RUNNING);
   }
 
   private long guestDue(long now) {
@@ -423,7 +437,7 @@ public final class LiveReplica extends Replica {
     boolean follows = protocol.maySetWallClock() && !debugging.keepsMachine();
     recorder.followWallClock(follows ? ports.wallClockAt(now) : OptionalLong.empty(), now);
     markTime(now);
-    RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE, () -> limitRun(now));
+    RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE, limit -> run(limit, now));
     if (machine.poweredOff()) {
       markTime(ports.marks().timeAfter(now));
     }
@@ -462,9 +476,31 @@ public final class LiveReplica extends Replica {
     ports.tether().onClock(machine.count(), ticks);
   }
 
-  private void limitRun(long now) {
-    long deadline = Math.min(protocol.runDeadline(now), recorder.timerDue(machine));
-    ports.stopGuestAt(Math.min(deadline, ownDeadline()));
+  private StopReason run(long limit, long now) {
+    runEndsAt =
+        Math.min(protocol.runDeadline(now), Math.min(recorder.timerDue(machine), ownDeadline()));
+    long deadline = Math.min(runEndsAt, protocol.nextDeadline());
+    if (!protocol.sharesRun()) {
+      ports.stopGuestAt(deadline);
+      return machine.run(limit);
+    }
+    sharedFrom = machine.count();
+    ports.beginSharedRun();
+    try {
+      ports.stopGuestAt(deadline); // only now, because the alarm may ring at once
+      return machine.run(limit);
+    } finally {
+      ports.endSharedRun();
+      sharedFrom = NOT_RUNNING;
+    }
+  }
+
+  @Override
+  public long duringRun(long now) {
+    milestones.now = now;
+    long next = protocol.duringRun(now, sharedFrom);
+    carryOutActions();
+    return Math.min(next, runEndsAt);
   }
 
   /** Whether the machine is on, and no backup follows it that is ready to continue it. */

@@ -258,12 +258,22 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
 
   abstract long takeTurn(long now);
 
+  /**
+   * Does what has become due during a {@linkplain ReplicaPorts#beginSharedRun shared run}.
+   *
+   * @return when to call this again; {@code now} or earlier if the guest must stop instead
+   */
+  public long duringRun(long now) {
+    return now;
+  }
+
   /** Acknowledges the log if that is due, as each turn does before the guest runs. */
   public void acknowledge(long now) {}
 
   /**
-   * Whether a batch or an acknowledgement that has arrived between two turns calls for another one.
-   * If not, the turn that is due anyway will do, and the replica's thread can sleep on.
+   * Whether a batch or an acknowledgement that has arrived between two turns, or during a shared
+   * run, calls for another turn. If not, the turn that is due anyway will do, and the replica's
+   * thread can sleep on.
    */
   public abstract boolean needsTurn(long now);
 

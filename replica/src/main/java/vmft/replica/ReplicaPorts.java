@@ -18,8 +18,8 @@ import vmft.replay.MachineSnapshot;
 import vmft.replay.Output;
 
 /**
- * Everything through which a replica reaches the outside. Called on the replica's thread; no method
- * blocks.
+ * Everything through which a replica reaches the outside. Called by the thread that uses the
+ * replica; no method waits for I/O.
  */
 public interface ReplicaPorts {
   /** Sends over a logging channel. A message to a closed channel is dropped. */
@@ -183,6 +183,22 @@ public interface ReplicaPorts {
    * when something is deposited for the replica.
    */
   void stopGuestAt(long deadline);
+
+  /** Whether this host has threads that can use the replica while its guest runs. */
+  default boolean canShareRuns() {
+    return false;
+  }
+
+  /**
+   * The guest is about to run, and its thread needs only the machine and {@link #stopGuestAt} until
+   * {@link #endSharedRun}. Meanwhile one other thread at a time may pass messages of a backup and
+   * heartbeats to the replica, and call {@link Replica#duringRun} in place of the stop of {@link
+   * #stopGuestAt}.
+   */
+  default void beginSharedRun() {}
+
+  /** Returns once no other thread uses the replica. */
+  default void endSharedRun() {}
 
   /** Reports a milestone to the operator. */
   void milestone(Milestone milestone);

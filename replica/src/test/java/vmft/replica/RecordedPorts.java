@@ -13,7 +13,7 @@ import vmft.protocol.Action;
 import vmft.protocol.Action.AskArbiter;
 import vmft.replay.Output;
 
-/** Ports that remember what went out to the disk, and take the rest for granted. */
+/** Ports that remember what went out, and take the rest for granted. */
 public final class RecordedPorts implements ReplicaPorts {
   private final List<DiskRequest> submitted = new ArrayList<>();
   final List<Milestone> milestones = new ArrayList<>();
@@ -21,6 +21,9 @@ public final class RecordedPorts implements ReplicaPorts {
   boolean keepsUp = true;
   boolean channelWritable = true;
   boolean diskReachable = true;
+  boolean canShareRuns;
+  final List<Message> sent = new ArrayList<>();
+  final List<Output> transmitted = new ArrayList<>();
 
   /** The host's wall clock at monotonic time 0; null if it has none. */
   Long wallClock;
@@ -51,7 +54,14 @@ public final class RecordedPorts implements ReplicaPorts {
   public void openDisk(Term term) {}
 
   @Override
-  public void send(ReplicaId channel, Message message) {}
+  public void send(ReplicaId channel, Message message) {
+    sent.add(message);
+  }
+
+  @Override
+  public boolean canShareRuns() {
+    return canShareRuns;
+  }
 
   @Override
   public void sendHeartbeat(ReplicaId channel, Heartbeat heartbeat) {}
@@ -84,7 +94,9 @@ public final class RecordedPorts implements ReplicaPorts {
   public void askArbiter(AskArbiter question) {}
 
   @Override
-  public void transmit(Output output) {}
+  public void transmit(Output output) {
+    transmitted.add(output);
+  }
 
   @Override
   public boolean networkConnected() {

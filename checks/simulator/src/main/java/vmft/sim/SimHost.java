@@ -68,6 +68,12 @@ final class SimHost {
   private int slowness = 1;
   private long nanosPerInstruction = NANOS_PER_INSTRUCTION;
 
+  /** Whether the last turn has ended a shared run, so that the next one probably has one, too. */
+  private boolean hasShared;
+
+  /** An acknowledgement, which another thread can apply during a shared run. */
+  private interface Urgent extends Deposit {}
+
   SimHost(SimWorld world, Role role, SimRandom random) {
     this.world = world;
     this.role = role;
@@ -166,14 +172,15 @@ final class SimHost {
    * @param taken runs when the replica reads the message from the socket
    */
   void depositMessage(SimLogChannel from, Message message, Runnable taken) {
-    deposit(
+    Urgent arrival =
         (to, now) -> {
           taken.run();
           if (from == channel || admits(from, message, to)) {
             world.checkers.messageReceived(role, message);
             to.onMessage(ReplicaId.NONE, message, now);
           }
-        });
+        };
+    deposit(message instanceof Message.Acknowledgement ? arrival : (Deposit) arrival::applyTo);
   }
 
   /** Null unless the replica has halted. */
@@ -261,7 +268,8 @@ final class SimHost {
     wakeAt = Long.MAX_VALUE;
     if (time.now() < Math.max(busyUntil, frozenUntil)) {
       wake();
-    } else if (inbox.isEmpty()) {
+    } else if (inbox.isEmpty()
+        || (hasShared && inbox.stream().allMatch(Urgent.class::isInstance))) {
       turn();
     } else {
       inbox.removeFirst().applyTo(replica, localNow());
@@ -275,13 +283,28 @@ final class SimHost {
     turnStart = time.now();
     turnStartCount = machine.count();
     turnActions = 1;
+    hasShared = false;
     inTurn = true;
     long due = replica.turn(localNow());
     replica = replica.successor();
     busyUntil = now();
     inTurn = false;
     world.checkers.turnEnded(role, machine);
-    wakeAt(globalAt(due));
+    wakeAt(inbox.isEmpty() ? globalAt(due) : time.now());
+  }
+
+  /** A quarter of the hosts do. That needs no draw, so the other seeds keep their meaning. */
+  boolean sharesRuns() {
+    return !world.isQuiet() && clockOffset % 4 == 3;
+  }
+
+  /** Does what other threads do while the guest runs. */
+  void useSharedRun() {
+    hasShared = true;
+    while (inbox.peekFirst() instanceof Urgent) {
+      inbox.removeFirst().applyTo(replica, localNow());
+    }
+    var unused = replica.duringRun(localNow());
   }
 
   // ---- faults ----------------------------------------------------------------------------------

@@ -159,6 +159,16 @@ class SimPorts implements ReplicaPorts {
   }
 
   @Override
+  public boolean canShareRuns() {
+    return host.sharesRuns();
+  }
+
+  @Override
+  public void endSharedRun() {
+    host.useSharedRun();
+  }
+
+  @Override
   public void milestone(Milestone milestone) {
     HaltCause cause = host.haltCause();
     host.act(() -> world.checkers.milestone(role, milestone, cause));

@@ -14,6 +14,8 @@ import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -84,6 +86,9 @@ public final class LogChannel {
   /** Null until it is known, and on a plain connection. */
   private volatile byte[] heartbeatKey;
 
+  /** Messages that wait for {@link #flush}. */
+  private final Queue<Message> unflushed = new ConcurrentLinkedQueue<>();
+
   private volatile Listener listener;
   private volatile boolean full;
   private volatile String closeReason;
@@ -130,7 +135,23 @@ public final class LogChannel {
    *
    * @throws IllegalArgumentException if the message exceeds {@link Frames#MAX_PAYLOAD_BYTES}
    */
-  public synchronized void send(Message message) {
+  public void send(Message message) {
+    sendLater(message);
+    flush();
+  }
+
+  /** Gives a message its place among the others, but leaves all work to {@link #flush}. */
+  public void sendLater(Message message) {
+    unflushed.add(message);
+  }
+
+  public synchronized void flush() {
+    for (Message message = unflushed.poll(); message != null; message = unflushed.poll()) {
+      write(message);
+    }
+  }
+
+  private void write(Message message) {
     if (isClosing()) {
       return;
     }
@@ -218,6 +239,7 @@ public final class LogChannel {
    * @param reason one line
    */
   public synchronized void close(String reason) {
+    flush();
     if (!isClosing()) {
       closeReason = reason;
       execute(this::flushAndClose);

@@ -31,7 +31,7 @@ import vmft.replica.Watchdog;
 final class HostPorts implements ReplicaPorts, AutoCloseable {
   private final Partners partners;
   private final World world;
-  private final Alarm alarm;
+  private final ReplicaAgent agent;
   private final ArbiterConnection arbiter;
   private final Consumer<Milestone> milestones;
   private final Runnable wake;
@@ -46,19 +46,18 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
   private final WallClock wallClock = new WallClock(System::nanoTime, Instant::now);
 
   /**
-   * @param alarm stops the running guest
    * @param wake makes the replica take a turn
    */
   HostPorts(
       Partners partners,
       World world,
-      Alarm alarm,
+      ReplicaAgent agent,
       ArbiterConnection arbiter,
       Consumer<Milestone> milestones,
       Runnable wake) {
     this.partners = partners;
     this.world = world;
-    this.alarm = alarm;
+    this.agent = agent;
     this.arbiter = arbiter;
     this.milestones = milestones;
     this.wake = wake;
@@ -73,7 +72,11 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
 
   @Override
   public void send(ReplicaId channel, Message message) {
-    partners.at(channel).ifPresent(it -> it.send(message));
+    LogChannel open = partners.at(channel).flatMap(PartnerConnection::channel).orElse(null);
+    if (open != null) {
+      open.sendLater(message);
+      agent.write(open::flush);
+    }
   }
 
   @Override
@@ -169,7 +172,11 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
 
   @Override
   public void flushOutputs() {
-    network.flush();
+    if (!agent.isRunShared()) {
+      network.flush();
+    } else if (network.takeUnflushed()) {
+      agent.write(world.uplink()::flush);
+    }
   }
 
   /** Keeps the console history in step, for consoles that move to this replica after a takeover. */
@@ -274,7 +281,22 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
 
   @Override
   public void stopGuestAt(long deadline) {
-    alarm.setTo(deadline);
+    agent.stopGuestAt(deadline);
+  }
+
+  @Override
+  public boolean canShareRuns() {
+    return true;
+  }
+
+  @Override
+  public void beginSharedRun() {
+    agent.beginSharedRun();
+  }
+
+  @Override
+  public void endSharedRun() {
+    agent.endSharedRun();
   }
 
   @Override

@@ -33,13 +33,19 @@ final class NetworkOutput {
   }
 
   void flush() {
-    if (unflushed) {
-      unflushed = false;
+    if (takeUnflushed()) {
       drops.guard(
           () -> {
             uplink.flush();
             return true;
           });
     }
+  }
+
+  /** Whether frames wait for the uplink's flush, which the caller takes over. */
+  boolean takeUnflushed() {
+    boolean waited = unflushed;
+    unflushed = false;
+    return waited;
   }
 }

@@ -1,8 +1,8 @@
 package vmft.replica.runtime;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -12,6 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongPredicate;
 import vmft.console.ConsoleState;
 import vmft.console.GuestConsole;
 import vmft.protocol.ReplicaState;
@@ -29,7 +30,10 @@ import vmft.replica.ReplicaStatus;
  *
  * <p>While the replica's thread sleeps, the channel's thread handles batches and acknowledgements
  * itself, which saves a wake-up. For the same reason, the replica's thread encrypts and writes
- * small batches and frames itself, if the socket has room.
+ * small batches and frames itself when its guest stands, if the socket has room.
+ *
+ * <p>A primary's guest that runs on is not stopped for either. During such a shared run, the
+ * alarm's thread sends the batches, and the channel's thread releases the outputs.
  */
 final class ReplicaAgent implements AutoCloseable {
   /** Something that arrived for the replica; called between two of its turns. */
@@ -55,8 +59,13 @@ final class ReplicaAgent implements AutoCloseable {
   private final CompletableFuture<Void> outcome = new CompletableFuture<>();
   private Thread thread;
 
-  /** Has one permit while the thread sleeps. Its holder may use the replica. */
-  private final Semaphore asleep = new Semaphore(0);
+  /** Has one permit while the thread sleeps or shares a run. Its holder may use the replica. */
+  private final Semaphore free = new Semaphore(0);
+
+  private boolean isRunShared;
+
+  /** System calls that the holder of the permit makes after it has returned that. */
+  private final List<Runnable> afterReturn = new ArrayList<>();
 
   /** Replaced on the agent's thread when a follower takes over. */
   private Replica replica;
@@ -89,12 +98,74 @@ final class ReplicaAgent implements AutoCloseable {
   ReplicaAgent(ReplayableMachine machine, GuestConsole console) {
     this.machine = machine;
     this.console = console;
-    this.alarm = new Alarm("alarm", machine::requestStop);
+    this.alarm = new Alarm("alarm", this::onAlarm);
   }
 
-  /** Stops the running guest at the time that the replica sets. */
-  Alarm alarm() {
-    return alarm;
+  /** See {@link vmft.replica.ReplicaPorts#stopGuestAt}. */
+  void stopGuestAt(long deadline) {
+    alarm.setTo(deadline);
+  }
+
+  private void onAlarm() {
+    if (!borrow(this::continueRun)) {
+      machine.requestStop();
+    }
+  }
+
+  private boolean continueRun(long now) {
+    long next = isRunShared ? replica.duringRun(now) : now;
+    if (next > now) {
+      alarm.setTo(next);
+    }
+    return next > now;
+  }
+
+  void beginSharedRun() {
+    isRunShared = true;
+    free.release();
+  }
+
+  void endSharedRun() {
+    free.acquireUninterruptibly();
+    isRunShared = false;
+  }
+
+  boolean isRunShared() {
+    return isRunShared;
+  }
+
+  /** Makes a system call. During a shared run that comes later, or the guest might wait for it. */
+  void write(Runnable call) {
+    if (isRunShared) {
+      afterReturn.add(call);
+    } else {
+      call.run();
+    }
+  }
+
+  /**
+   * Uses the replica on another thread, if it is free and no earlier deposit waits.
+   *
+   * @param work takes the time
+   * @return what the work has returned; false if it could not start
+   */
+  private boolean borrow(LongPredicate work) {
+    if (!free.tryAcquire()) {
+      return false;
+    }
+    try {
+      return !closed && inbox.isEmpty() && work.test(System.nanoTime());
+    } catch (Throwable e) { // as in run
+      failure = e;
+      closed = true;
+      afterReturn.add(() -> deposit(NOTHING));
+      return true;
+    } finally {
+      List<Runnable> calls = List.copyOf(afterReturn);
+      afterReturn.clear();
+      free.release();
+      calls.forEach(Runnable::run);
+    }
   }
 
   /** Prepares the duty cycle; {@link #status} works from now on. */
@@ -119,50 +190,34 @@ final class ReplicaAgent implements AutoCloseable {
   }
 
   /**
-   * Like {@link #deposit}, for what clients wait for. If the replica sleeps, the caller applies it,
-   * because to wake a thread takes longer than a round trip on a fast network.
+   * Like {@link #deposit}, for what clients wait for. If the replica is free, the caller applies
+   * it, because to wake a thread takes longer than a round trip on a fast network.
    */
   void deliver(Deposit urgent) {
     deliver(urgent, true);
   }
 
   private void deliver(Deposit urgent, boolean needsAnswer) {
-    if (!asleep.tryAcquire()) {
+    boolean isApplied =
+        borrow(
+            now -> {
+              urgent.applyTo(replica, now);
+              if (needsAnswer) {
+                replica.acknowledge(now);
+                if (replica.needsTurn(now)) {
+                  afterReturn.add(() -> deposit(NOTHING));
+                }
+              }
+              return true;
+            });
+    if (!isApplied) {
       deposit(urgent);
-      return;
     }
-    Optional<Deposit> rest;
-    try {
-      rest = applyWhileAsleep(urgent, needsAnswer);
-    } finally {
-      asleep.release();
-    }
-    rest.ifPresent(this::deposit);
   }
 
   /** Like {@link #deliver}, for what only moves a deadline to later, and so needs no turn. */
   void deliverQuietly(Deposit sign) {
     deliver(sign, false);
-  }
-
-  /** Returns what is left to do for the replica's thread. */
-  private Optional<Deposit> applyWhileAsleep(Deposit urgent, boolean needsAnswer) {
-    if (closed || !inbox.isEmpty()) { // earlier deposits come first
-      return Optional.of(urgent);
-    }
-    try {
-      long now = System.nanoTime();
-      urgent.applyTo(replica, now);
-      if (!needsAnswer) {
-        return Optional.empty();
-      }
-      replica.acknowledge(now);
-      return replica.needsTurn(now) ? Optional.of(NOTHING) : Optional.empty();
-    } catch (Throwable e) { // as in run
-      failure = e;
-      closed = true;
-      return Optional.of(NOTHING);
-    }
   }
 
   /** See {@link RunningReplica#onChange}. */
@@ -172,12 +227,14 @@ final class ReplicaAgent implements AutoCloseable {
 
   /** A recent status. While the replica sleeps, it includes the last turn. */
   ReplicaStatus status() {
-    if (outdated && asleep.tryAcquire()) {
+    if (outdated && sleeping && free.tryAcquire()) {
       try {
-        latest = replica.status(System.nanoTime());
-        outdated = false;
+        if (!isRunShared) {
+          latest = replica.status(System.nanoTime());
+          outdated = false;
+        }
       } finally {
-        asleep.release();
+        free.release();
       }
     }
     return latest;
@@ -329,13 +386,13 @@ final class ReplicaAgent implements AutoCloseable {
   private void sleepUntil(long due, long now) {
     sleeping = true;
     if (inbox.isEmpty() && !closed) { // later deposits see "sleeping" and wake this thread
-      asleep.release();
+      free.release();
       if (due == Long.MAX_VALUE) {
         LockSupport.park(this);
       } else {
         LockSupport.parkNanos(this, due - now);
       }
-      asleep.acquireUninterruptibly();
+      free.acquireUninterruptibly();
     }
     sleeping = false;
   }

@@ -131,7 +131,7 @@ public final class RunningReplica implements AutoCloseable {
     agent = new ReplicaAgent(machine, world.console());
     arbiter = new ArbiterConnection(agent);
     partners = new Partners(agent, join -> arbiter.use(join.arbiter()), arbiter::expectClaim);
-    ports = new HostPorts(partners, world, agent.alarm(), arbiter, milestones, this::wake);
+    ports = new HostPorts(partners, world, agent, arbiter, milestones, this::wake);
     network.connect(agent::deposit);
     world.disk().ifPresent(disk -> disk.listen(new DiskInput(agent)));
   }

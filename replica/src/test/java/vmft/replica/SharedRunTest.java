@@ -1,0 +1,86 @@
+package vmft.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import vmft.channel.Message.Acknowledgement;
+import vmft.channel.Message.Batch;
+import vmft.channel.Message.Welcome;
+import vmft.channel.ReplicaId;
+import vmft.core.Term;
+import vmft.device.disk.RemoteDisk.Use;
+import vmft.log.LogPosition;
+import vmft.log.MachineIdentity;
+import vmft.protocol.ProtocolSettings;
+import vmft.protocol.ReplicaState;
+import vmft.replay.ScriptedMachine;
+
+/** The guest's blocks play the threads that use the replica while the guest runs. */
+class SharedRunTest {
+  private static final long MS = 1_000_000;
+
+  private final ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SEPARATE);
+  private final RecordedPorts ports = new RecordedPorts();
+  private LiveReplica replica;
+
+  @BeforeEach
+  void protectAndPrint() {
+    ports.canShareRuns = true;
+    MachineIdentity identity =
+        new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
+    replica =
+        LiveStart.powerOn(machine, entry -> {})
+            .elected(true, identity, "", ProtocolSettings.defaults(), ports, 0);
+    turn(0);
+    replica.onMessage(ReplicaId.NONE, new Welcome(), 0);
+    acknowledge(LogPosition.START, 0);
+    turn(0);
+    assertThat(replica.state()).isEqualTo(ReplicaState.PRIMARY);
+    machine.prints(10, "first").prints(10, "second");
+    turn(MS);
+    ports.sent.clear();
+    turn(2 * MS);
+    assertThat(ports.sent).as("the guest's thread leaves the batch to others").isEmpty();
+  }
+
+  @Test
+  void outputLeavesWithinOneRun() {
+    machine.block(
+        10,
+        running -> {
+          assertThat(replica.duringRun(2 * MS + 1)).as("the next call").isEqualTo(3 * MS + 1);
+          assertThat(ports.transmitted).isEmpty();
+          acknowledge(((Batch) ports.sent.get(0)).end(), 2 * MS + 2);
+          assertThat(replica.needsTurn(2 * MS + 2)).isFalse();
+          assertThat(ports.transmitted).hasSize(2);
+          assertThat(replica.duringRun(7 * MS)).as("the run ends in time").isEqualTo(7 * MS);
+        });
+    turn(2 * MS);
+    assertThat(ports.transmitted).hasSize(2);
+  }
+
+  @Test
+  void wrongAcknowledgementStopsTheRunAndReleasesNothing() {
+    machine.block(
+        10,
+        running -> {
+          acknowledge(new LogPosition(1000), 2 * MS + 1);
+          assertThat(replica.needsTurn(2 * MS + 1)).isTrue();
+          assertThat(replica.duringRun(2 * MS + 2)).isEqualTo(2 * MS + 2);
+          running.print("more");
+        });
+    turn(2 * MS);
+    assertThat(replica.state()).isEqualTo(ReplicaState.CLAIMING_TO_STAY_LIVE);
+    assertThat(ports.transmitted).isEmpty();
+  }
+
+  private void turn(long now) {
+    machine.stopAfter(10);
+    var unused = replica.turn(now);
+  }
+
+  private void acknowledge(LogPosition end, long now) {
+    replica.onMessage(ReplicaId.NONE, new Acknowledgement(end, 0, true), now);
+  }
+}
