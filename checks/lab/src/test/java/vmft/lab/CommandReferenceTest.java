@@ -78,7 +78,7 @@ class CommandReferenceTest {
     String own =
         command.options().stream()
             .filter(it -> !it.hidden())
-            .map(OptionSpec::longestName)
+            .map(CommandReferenceTest::presentName)
             .filter(it -> !COMMON.contains(it) && !(isLikeUp && ofUp.contains(it)))
             .sorted()
             .map(CommandReferenceTest::code)
@@ -123,7 +123,15 @@ class CommandReferenceTest {
   }
 
   private static String usage(OptionSpec option) {
-    return code(option.longestName() + (option.arity().max() > 0 ? " " + option.paramLabel() : ""));
+    return code(presentName(option) + (option.arity().max() > 0 ? " " + option.paramLabel() : ""));
+  }
+
+  /** The first long name of the option. Further ones remain from earlier releases. */
+  private static String presentName(OptionSpec option) {
+    return Stream.of(option.names())
+        .filter(it -> it.startsWith("--"))
+        .findFirst()
+        .orElse(option.longestName());
   }
 
   private static String name(String lineOfHelp) {

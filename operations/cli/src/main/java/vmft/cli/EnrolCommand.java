@@ -232,7 +232,7 @@ abstract class EnrolCommand extends Subcommand {
   @Command(
       name = "init",
       description =
-          "Found a cluster on this computer, and start its service. Prints the command for the other hosts.")
+          "Create a cluster on this computer, and start its service. Prints the command for the other hosts.")
   static final class Init extends EnrolCommand {
     /** Reserved for documentation, so it takes the default route. */
     @Override

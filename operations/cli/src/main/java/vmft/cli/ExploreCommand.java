@@ -33,7 +33,7 @@ import vmft.replay.InputQueue;
 @Command(
     name = "explore",
     description = {
-      "Run a guest with other moments for interrupts, until a run goes wrong.",
+      "Run a guest with varied interrupt timing, until a run fails.",
       "",
       "Each run lets timer interrupts come, and harts take turns, between other instructions. It"
           + " goes wrong if the guest prints the text of --until, crashes, powers off with an"

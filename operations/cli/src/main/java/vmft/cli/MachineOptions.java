@@ -77,7 +77,7 @@ public final class MachineOptions {
       names = {"--smp", "-smp"},
       paramLabel = "N",
       description =
-          "Number of harts, up to "
+          "Number of virtual CPUs, up to "
               + MachineConfig.MAX_HARTS
               + " (default ${DEFAULT-VALUE}). They take turns, so more of them are not faster.")
   private int harts = 1;
@@ -92,7 +92,7 @@ public final class MachineOptions {
       names = "--engine",
       paramLabel = "jit|interpreter|unicorn",
       description =
-          "CPU engine: jit, which needs an x86-64 processor; the slow interpreter, which runs the same machine anywhere; or unicorn (default: jit where it runs, else interpreter). VMFT_WINDOWS=off keeps jit away from the host's MMU.")
+          "CPU engine: jit, which needs an x86-64 processor; the slow interpreter, which runs riscv64 on any processor; or unicorn, for riscv64 (default: jit where it runs, else interpreter). VMFT_WINDOWS=off keeps jit away from the host's MMU.")
   private Engine engine = Engine.DEFAULT;
 
   @Option(

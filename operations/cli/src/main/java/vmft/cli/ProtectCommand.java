@@ -24,7 +24,7 @@ import vmft.run.MachineOffer.Services;
       "",
       "Ends when the guest powers off, or at Ctrl-]; with services, at Ctrl-C.",
       "",
-      "Example: ${vmft} protect linux-nginx --publish 8080:80"
+      "Example: ${vmft} protect linux-nginx-amd64 --publish 8080:80"
     })
 final class ProtectCommand extends Subcommand {
   @Mixin private MachineOptions machine;

@@ -20,7 +20,7 @@ import vmft.machine.Architecture;
 @Command(
     name = "qemu",
     description = {
-      "Run a guest with the options of qemu-system-riscv64.",
+      "Run a guest with the options of QEMU.",
       "",
       "For a Makefile that starts QEMU: make qemu QEMU=.../vmft/tools/qemu-system-riscv64",
       "",

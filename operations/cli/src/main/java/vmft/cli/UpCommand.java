@@ -40,8 +40,8 @@ import vmft.host.records.Fleet;
       "  ${vmft} up kv",
       "  ${vmft} up shop --arch amd64 --package python3 --copy ./shop:/shop \\",
       "      --volume /data:1G --publish 8080:8000 -- python3 /shop/app.py",
-      "  ${vmft} up cache --container redis:8 --publish 6379:6379",
-      "  ${vmft} up blog --file compose.yaml --address 192.168.1.50 --detach",
+      "  ${vmft} up cache --arch amd64 --container redis:8 --publish 6379:6379",
+      "  ${vmft} up blog --arch amd64 --file compose.yaml --detach",
       "  ${vmft} up my.qcow2 --memory 8G --address 192.168.1.50 --detach"
     })
 final class UpCommand extends Subcommand {
