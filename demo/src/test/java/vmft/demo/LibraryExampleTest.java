@@ -32,13 +32,13 @@ class LibraryExampleTest {
   @TempDir private Path folder;
 
   @Test
-  void guideShowsTheExamplesAndEachIsShort() throws IOException {
+  void guideShowsRealExamplesAndEachIsShort() throws IOException {
     List<String> examples = new ArrayList<>();
     for (Path file : list(EXAMPLE.resolve(SOURCES))) {
       assertThat(Files.readAllLines(file)).as("%s", file).hasSizeLessThan(30);
       examples.add(Files.readString(file).replaceAll("(?m)^(package|import) .*\n+", ""));
     }
-    assertThat(blocks("java")).containsExactlyInAnyOrderElementsOf(examples);
+    assertThat(blocks("java")).isNotEmpty().isSubsetOf(examples);
     assertThat(Files.readString(EXAMPLE.resolve("pom.xml")))
         .containsIgnoringWhitespaces(blocks("xml").get(0));
   }

@@ -82,7 +82,7 @@ class ManualTest {
         }
       }
     }
-    assertThat(mentions).contains("'Leave a cluster' in docs/reference/OPERATING.md");
+    assertThat(mentions).contains("'Leave a cluster' in docs/reference/INSTALL.md");
     assertThat(broken).isEmpty();
   }
 

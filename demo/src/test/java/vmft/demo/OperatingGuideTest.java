@@ -29,7 +29,7 @@ class OperatingGuideTest {
   /** From empty hosts to the replacement of a dead one. */
   @Test
   void everyCommandOfTheManualPrintsWhatItSays() throws Exception {
-    guide.buildImage("linux", "--package", "postgresql");
+    guide.buildImage("linux", "--arch", "amd64", "--package", "postgresql");
     guide.follow(List.of(Path.of("../docs/tutorials/PROTECT.md")));
   }
 

@@ -155,7 +155,8 @@ final class SimulateCommand extends Subcommand {
   }
 
   private int check(WaiverCounts waived) {
-    println("Seeds in which a check was waived; docs/internals/PROTOCOL.md explains each waiver:");
+    println(
+        "Seeds in which a check was waived; docs/internals/CONTROL_PLANE.md explains each waiver:");
     waived.table().forEach(this::println);
     List<Waiver> excessive = waived.excessive();
     if (excessive.isEmpty()) {

@@ -27,9 +27,7 @@ import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
 import vmft.picture.PictureData.Check;
 
-/**
- * {@code vmft soak upgrade}: the section "Upgrade" of docs/reference/OPERATING.md, under pgbench.
- */
+/** {@code vmft soak upgrade}: the steps of docs/reference/UPGRADE.md, under pgbench. */
 @Command(
     name = "upgrade",
     description = {

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * A reason for which the checkers accept a broken promise. Each one is a limit of vmft, and has its
- * row under "Limits of these guarantees" in docs/internals/PROTOCOL.md.
+ * row under "Limits of these guarantees" in docs/internals/CONTROL_PLANE.md.
  */
 public enum Waiver {
   // Data may be left behind.

@@ -79,7 +79,7 @@ public record Enrolment(Path certs, Host self, InstantSource clock) {
     Instant until = own.getNotAfter().toInstant();
     if (now().isBefore(from) || now().isAfter(until)) {
       throw new IOException(
-          "the certificate in %s is valid from %s to %s, but this computer's clock says %s; set the clock, or, if it is right, see 'Leave a cluster' in docs/reference/OPERATING.md"
+          "the certificate in %s is valid from %s to %s, but this computer's clock says %s; set the clock, or, if it is right, see 'Leave a cluster' in docs/reference/INSTALL.md"
               .formatted(certs, from, until, now()));
     }
   }

@@ -64,7 +64,7 @@ final class DiskClientOptions {
   void refuseCopyIntoMachine(String from, String to) {
     if (isFile(from) && isMachine(to)) {
       throw VmftException.badInput(
-          "%s is a machine, whose volume this command only reads; to restore it, see 'Restore a volume' in docs/reference/OPERATING.md. For a file, write ./%1$s",
+          "%s is a machine, whose volume this command only reads; to restore it, see 'Restore a volume' in docs/reference/BACKUP.md. For a file, write ./%1$s",
           to);
     }
   }

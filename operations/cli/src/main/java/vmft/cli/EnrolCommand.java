@@ -127,7 +127,7 @@ abstract class EnrolCommand extends Subcommand {
   private void requireSameHost(Hosts hosts) throws IOException {
     if (!isSameHost(hosts)) {
       throw new IOException(
-          "this computer is already the host %s at %s; leave out --name and --address, or see 'Leave a cluster' in docs/reference/OPERATING.md"
+          "this computer is already the host %s at %s; leave out --name and --address, or see 'Leave a cluster' in docs/reference/INSTALL.md"
               .formatted(hosts.self(), ThisHost.address(hosts)));
     }
   }
@@ -296,7 +296,7 @@ abstract class EnrolCommand extends Subcommand {
       if (hosts.members().stream()
           .noneMatch(it -> !it.name().equals(hosts.self()) && it.host().equals(server.host()))) {
         throw new IOException(
-            "this computer is already the host %s, and %s is none of its peers; see 'Leave a cluster' in docs/reference/OPERATING.md"
+            "this computer is already the host %s, and %s is none of its peers; see 'Leave a cluster' in docs/reference/INSTALL.md"
                 .formatted(hosts.self(), server.host()));
       }
     }

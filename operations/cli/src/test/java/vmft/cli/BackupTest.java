@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Folders;
 
-/** Follows the section "Back up and restore" of docs/reference/OPERATING.md on three hosts. */
+/** Follows docs/reference/BACKUP.md on three hosts. */
 @Tag("end-to-end")
 class BackupTest {
   @TempDir private Path folder;
@@ -69,7 +69,7 @@ class BackupTest {
   }
 
   private static String fromManual(String command) throws IOException {
-    assertThat(Files.readString(Release.CLONE.resolve("docs/reference/OPERATING.md")))
+    assertThat(Files.readString(Release.CLONE.resolve("docs/reference/BACKUP.md")))
         .contains(command);
     return command;
   }

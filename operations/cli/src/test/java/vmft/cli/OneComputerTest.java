@@ -44,9 +44,9 @@ class OneComputerTest {
   void durableServiceKeepsItsDataThroughEveryKillAndStop() throws Exception {
     Files.writeString(Files.createDirectory(folder.resolve("www")).resolve("index.html"), "hello");
     int port = FreePorts.next();
-    String service = "web --copy www:/www --env TOKEN=hush-hush --memory 192";
-    String up =
-        fromTutorial("up").replace("web --copy www:/www", service).replace("8080", "" + port);
+    String typed = "web --arch amd64 --copy www:/www";
+    String service = typed + " --env TOKEN=hush-hush --memory 192";
+    String up = fromTutorial("up").replace(typed, service).replace("8080", "" + port);
     assertThat(computer.run(0, up)).contains("web is PROTECTED", "127.0.0.1:" + port);
     assertThat(processes())
         .filteredOn(it -> !isMemoryKeeper(it))

@@ -196,9 +196,7 @@ class ReleasedFoldersTest {
     typeLine(a, "stopped", 2);
   }
 
-  /**
-   * Follows the section "Upgrade" of docs/reference/OPERATING.md. The machines keep their memory.
-   */
+  /** Follows docs/reference/UPGRADE.md. The machines keep their memory. */
   private void upgradeOneByOne(Consumer<Computer> install, List<String> machines) throws Exception {
     int line = 1;
     for (String machine : machines) {

@@ -202,7 +202,7 @@ public record HostService(
       String address = ThisHost.address(registry.hosts());
       if (!FreePorts.isFree(TlsSettings.listenAddress(address, 0))) {
         throw new IOException(
-            "host %s cannot listen on %s, which is no address of this computer; give it that address again, or see 'Leave a cluster' in docs/reference/OPERATING.md"
+            "host %s cannot listen on %s, which is no address of this computer; give it that address again, or see 'Leave a cluster' in docs/reference/INSTALL.md"
                 .formatted(registry.hosts().self(), address),
             e);
       }

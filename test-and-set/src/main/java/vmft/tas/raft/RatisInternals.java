@@ -16,7 +16,7 @@ import org.apache.ratis.util.PeerProxyMap;
 /**
  * All private members of Ratis that vmft uses, resolved at the start. If a member is missing or has
  * another type, its feature is off and the server runs ordinary Raft. Safety depends on none of
- * them. docs/reference/BENCHMARKS.md shows what they save.
+ * them. docs/internals/MEASUREMENTS.md shows what they save.
  */
 final class RatisInternals {
   private static final String SERVER = "org.apache.ratis.server.impl.RaftServerImpl";

@@ -647,8 +647,8 @@ class FleetSimulationTest {
   }
 
   @Test
-  void protocolExplainsEachWaiverAndEachState() throws IOException {
-    String text = Files.readString(Path.of("../../docs/internals/PROTOCOL.md"));
+  void manualExplainsEachWaiverAndEachState() throws IOException {
+    String text = Files.readString(Path.of("../../docs/internals/CONTROL_PLANE.md"));
 
     assertThat(Waiver.values()).allMatch(it -> text.contains("| `" + it + "` |"));
     assertThat(MachineState.values()).allMatch(it -> text.contains("| `" + it + "` |"));

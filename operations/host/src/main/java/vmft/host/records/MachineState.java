@@ -8,8 +8,8 @@ import java.util.Optional;
  * silence of its replicas. What belongs to a state is in that claim, the {@link Holder}. Whether
  * operators want the machine to run is no state, but the goal in its {@link Description}.
  *
- * <p>docs/internals/PROTOCOL.md has the diagram, and {@link vmft.host.decisions.Transition} its
- * arrows.
+ * <p>docs/internals/CONTROL_PLANE.md has the diagram, and {@link vmft.host.decisions.Transition}
+ * its arrows.
  */
 public enum MachineState {
   /** The arbiter has no description, and knows no replica. */
