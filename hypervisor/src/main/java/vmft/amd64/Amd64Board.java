@@ -49,7 +49,7 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
             MemoryMap.VIRTIO,
             place -> ioApic.line(place.interrupt()));
     devices = new Devices(parts, engine.memory(), wiring);
-    devices.add(MemoryMap.MAILBOX, new Mailbox(this::start));
+    devices.add(MemoryMap.MAILBOX, new WakeUpMailbox(this::start));
     devices.add(MemoryMap.RTC, rtc);
     devices.add(MemoryMap.IO_APIC, ioApic);
     devices.add(MemoryMap.LOCAL_APICS, apics);

@@ -77,7 +77,7 @@ public final class Debugger implements AutoCloseable {
     arrive(stop(Reason.START_OF_RECORDING), true);
   }
 
-  /** To look at registers and memory. */
+  /** Returns a view of the machine's registers and memory. */
   public MachineView view() {
     return new View(machine);
   }
@@ -242,7 +242,7 @@ public final class Debugger implements AutoCloseable {
   /** Returns null at a stop of another hart. */
   private Stop runToStop(DebugStops until, IntPredicate harts) throws IOException {
     while (!interrupted.getAsBoolean()) {
-      history.passing(machine);
+      history.onProgress(machine);
       MachineCheckpoint next = history.after(machine.count());
       if (next == null && history.advance(machine.count())) {
         next = history.after(machine.count());
@@ -310,7 +310,10 @@ public final class Debugger implements AutoCloseable {
     return resumeBack(until, (hart, watched) -> true);
   }
 
-  /** The same, but only for some of the stops. */
+  /**
+   * Goes back to the last point before the present one at which a stop applies, but counts only the
+   * stops that {@code applies} accepts.
+   */
   Stop resumeBack(DebugStops until, BackwardSearch.Applies applies) throws IOException {
     if (isAnnounced(false)
         && stepBack().reason() == Reason.STEPPED

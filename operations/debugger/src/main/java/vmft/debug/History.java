@@ -48,8 +48,8 @@ interface History extends AutoCloseable {
     return true;
   }
 
-  /** The copy has got here, and runs on at full speed. */
-  default void passing(Machine copy) {}
+  /** Reports that the copy has reached its present count, and runs on at full speed. */
+  default void onProgress(Machine copy) {}
 
   /** The copy has replayed the whole log. Waits for more, but not for long. */
   default void awaitMore(Machine copy) throws IOException {}

@@ -75,7 +75,7 @@ final class LiveHistory implements History {
   }
 
   @Override
-  public void passing(Machine copy) {
+  public void onProgress(Machine copy) {
     lead = copy.count() + LEAD;
     tell(copy);
   }

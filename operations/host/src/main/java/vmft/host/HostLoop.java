@@ -23,9 +23,9 @@ import vmft.host.files.CopyServer;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.Neighbours;
 import vmft.host.files.SetAsideCopy;
-import vmft.host.loops.Context;
 import vmft.host.loops.HostController;
 import vmft.host.loops.IdentityCheck;
+import vmft.host.loops.LoopContext;
 import vmft.host.loops.Promise;
 import vmft.host.loops.Supervisor;
 import vmft.host.loops.Surveyor;
@@ -57,13 +57,13 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   /** Free memory is reported in steps, so that the record seldom changes. */
   private static final long MEMORY_STEP_MIB = 128;
 
-  /** Between two searches for copies that are set aside. */
+  /** Whether this host can run amd64 machines. */
   private static final HostFacts.Amd64 AMD64 =
       Engine.mayRunAmd64() ? HostFacts.Amd64.YES : HostFacts.Amd64.NO;
 
   private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  /** Between two attempts to let another host lead the arbiter. */
+  /** The interval between two attempts to let another host lead the arbiter. */
   private static final long LEAD_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private final Registry registry;
@@ -71,16 +71,16 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   private final HostArbiter arbiter;
   private final DiskWatch disk;
 
-  /** Empty on a host that publishes no ports. */
+  /** The gateways, or empty on a host that publishes no ports. */
   private final Optional<Gateways> gateways;
 
-  /** Empty on a host that keeps no second copies. */
+  /** The server for this host's files, or empty on a host that keeps no second copies. */
   private final Optional<ChannelServer> files;
 
   private final ExecutorService threads =
       Executors.newCachedThreadPool(Daemon.threads("host-loop"));
 
-  /** Null before the first read. */
+  /** The last read of the arbiter, or null before the first. */
   private volatile Fleet latest;
 
   /** Switches write records, so a clone has none. */
@@ -153,7 +153,10 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     }
   }
 
-  /** After a bug the controllers start afresh. Replicas, ports and the arbiter do not notice. */
+  /**
+   * Runs the controllers, and starts them afresh after a bug. Replicas, ports and the arbiter do
+   * not notice that.
+   */
   private void run(Supervisor.Host processes, Consumer<String> notes) {
     try {
       while (true) {
@@ -165,7 +168,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
           Supervisor supervisor =
               new Supervisor(
                   new RemoteCluster(limited, registry).context(notes), processes, surveyor);
-          Context context = new RemoteCluster(loop, registry).context(notes);
+          LoopContext context = new RemoteCluster(loop, registry).context(notes);
           IdentityCheck identity = new IdentityCheck(context);
           HostController controller =
               new HostController(context, this, supervisor, identity::isHost);
@@ -247,7 +250,10 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     return mebibytes / step * step;
   }
 
-  /** On a thread of its own, because each gateway needs a moment to start. */
+  /**
+   * Passes each read of the arbiter on to the gateways and the journal. It runs on a thread of its
+   * own, because each gateway needs a moment to start.
+   */
   private void serve(Optional<SingleSwitches> switches, Consumer<String> notes) {
     Journal journal = new Journal();
     Greeter greeter = new Greeter();

@@ -71,7 +71,7 @@ public record LocalVolume(LocalMachine machine) {
       return Optional.empty();
     }
     Optional<VolumeFiles> linked = linkedCopy();
-    return linked.isPresent() && linked.get().isAsLent()
+    return linked.isPresent() && linked.get().isLentAndUnchanged()
         ? Optional.empty()
         : Optional.of(
             "%s was changed or has no checksums, so its present content counts as right."
@@ -185,7 +185,7 @@ public record LocalVolume(LocalMachine machine) {
     return Optional.empty();
   }
 
-  /** Empty unless the machine has a volume and no memory. It then has one current copy. */
+  /** Returns the one current copy of a machine that has a volume and no memory, or else empty. */
   private Optional<Path> onlyCopy(MachineRecord record) {
     List<Copy> copies = record.currentCopies();
     if ((!record.isOff() && record.state() != MachineState.BOOTING)

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import vmft.channel.HostAndPort;
 import vmft.host.decisions.Identity;
-import vmft.host.loops.Context;
 import vmft.host.loops.EventLoop;
 import vmft.host.loops.HostController;
 import vmft.host.loops.IdentityCheck;
+import vmft.host.loops.LoopContext;
 import vmft.host.loops.Promise;
 import vmft.host.loops.Supervisor;
 import vmft.host.loops.Surveyor;
@@ -46,14 +46,14 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
     node.draining = false;
     after(0, () -> Supervisor.prepareRecoveries(this));
     IdentityCheck identity =
-        new IdentityCheck(new Context(new Punctual(), this, world.bugs, this::say));
+        new IdentityCheck(new LoopContext(new Punctual(), this, world.bugs, this::say));
     after(0, () -> identity.watch(this::onIdentity));
     after(Duration.ZERO, () -> control(identity));
   }
 
   private void control(IdentityCheck identity) {
-    Context surveys =
-        world.reportsObstacles ? context : new Context(new Idle(), this, world.bugs, this::say);
+    LoopContext surveys =
+        world.reportsObstacles ? context : new LoopContext(new Idle(), this, world.bugs, this::say);
     Supervisor supervisor = new Supervisor(context, this, new Surveyor(surveys, this));
     HostController controller = new HostController(context, this, supervisor, identity::isHost);
     controller.poll();

@@ -36,7 +36,7 @@ import vmft.tls.Hosts;
 final class ModelArbiter {
   private static final long ELECTION = 700 * MILLISECOND;
 
-  /** From a change until its report. */
+  /** The delay from a change until its report. */
   private static final long REPORT = 100 * MILLISECOND;
 
   /** Decoding takes most of a run's time, so it is repeated only when a silence passes one. */
@@ -44,7 +44,7 @@ final class ModelArbiter {
       List.of(
           HostFacts.DEAD,
           MachineRecord.LOST,
-          MachineRecord.LOST.plus(Placement.TURN),
+          MachineRecord.LOST.plus(Placement.START_TURN),
           Placement.REPLACEMENT);
 
   private static final String HOSTS = "~";
@@ -52,7 +52,7 @@ final class ModelArbiter {
   final Records records;
   TermTable table = new TermTable(this::clock);
 
-  /** Of every hundred answers. */
+  /** The percentage of answers that get lost. */
   int lostAnswers;
 
   long claims;
@@ -71,12 +71,12 @@ final class ModelArbiter {
   private long appliedAt;
   private long clockBack;
 
-  /** Null after a change. */
+  /** A cache of all decoded records. A change sets it to null. */
   private Fleet decoded;
 
   private long decodedAt;
 
-  /** By machine, and by {@link #HOSTS}. */
+  /** The records of each machine by its name, and those of the hosts under {@link #HOSTS}. */
   private final Map<String, Part> parts = new TreeMap<>();
 
   /** The records of one machine, or those of all hosts. */
@@ -84,7 +84,7 @@ final class ModelArbiter {
     /** The keys whose silence matters. */
     final Set<MachineId> renewed = new LinkedHashSet<>();
 
-    /** Null after a change. */
+    /** A cache of this part's decoded records. A change sets it to null. */
     Fleet decoded;
 
     long silences;
@@ -96,7 +96,7 @@ final class ModelArbiter {
     this.records = new Records(Hosts.create(members.get(0).name(), members));
   }
 
-  /** The same data, for the hosts of another world. */
+  /** Creates an arbiter with the data of an old one, for the hosts of another world. */
   ModelArbiter(World world, ModelArbiter old) {
     this.world = world;
     this.records = old.records;
@@ -201,7 +201,7 @@ final class ModelArbiter {
     }
   }
 
-  /** As {@link Registry#awaitChange}. A reader that is cut off hears nothing until the end. */
+  /** Models {@link Registry#awaitChange}. A reader that is cut off hears nothing until the end. */
   void awaitChange(Task reader, Consumer<Boolean> then) {
     if (!answers(reader.node) || reader.readRevision != revision) {
       reader.after(answers(reader.node) ? REPORT : SECOND, () -> then.accept(true));

@@ -15,8 +15,8 @@ import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
 import vmft.core.VmftException;
 import vmft.host.loops.ClusterClient;
-import vmft.host.loops.Context;
 import vmft.host.loops.EventLoop;
+import vmft.host.loops.LoopContext;
 import vmft.host.loops.Original;
 import vmft.host.loops.Promise;
 import vmft.host.records.Blueprint;
@@ -36,9 +36,9 @@ abstract class Task implements EventLoop, ClusterClient {
 
   final World world;
   final Node node;
-  final Context context;
+  final LoopContext context;
 
-  /** Empty while it is alive. */
+  /** The process's exit code, which is empty while it is alive. */
   OptionalInt exitCode = OptionalInt.empty();
 
   long frozenUntil;
@@ -55,7 +55,7 @@ abstract class Task implements EventLoop, ClusterClient {
   Task(World world, Node node) {
     this.world = world;
     this.node = node;
-    this.context = new Context(this, this, world.bugs, this::say);
+    this.context = new LoopContext(this, this, world.bugs, this::say);
     node.tasks.add(this);
   }
 

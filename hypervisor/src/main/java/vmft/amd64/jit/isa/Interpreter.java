@@ -32,7 +32,7 @@ public final class Interpreter {
     apic = wiring.apic();
     operands = new Operands(cpu, mmu);
     Segments segments = new Segments(operands);
-    Ports ports = new Ports(operands, wiring.bus());
+    IoPorts ports = new IoPorts(operands, wiring.bus());
     transfers = new Transfers(operands, segments, wiring);
     path = new DataPath(operands, host);
     vectors = new Vectors(operands, path);

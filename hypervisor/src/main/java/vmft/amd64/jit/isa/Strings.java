@@ -35,10 +35,10 @@ final class Strings {
 
   private final Operands operands;
   private final Cpu cpu;
-  private final Ports ports;
+  private final IoPorts ports;
   private final byte[] buffer = new byte[Mmu.PAGE];
 
-  Strings(Operands operands, Ports ports) {
+  Strings(Operands operands, IoPorts ports) {
     this.operands = operands;
     this.cpu = operands.cpu;
     this.ports = ports;

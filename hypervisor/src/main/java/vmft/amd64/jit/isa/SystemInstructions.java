@@ -21,12 +21,12 @@ final class SystemInstructions {
   private final Cpu cpu;
   private final Segments segments;
   private final Transfers transfers;
-  private final Ports ports;
+  private final IoPorts ports;
   private final SystemRegisters registers;
   private final Wiring wiring;
 
   SystemInstructions(
-      Operands operands, Segments segments, Transfers transfers, Ports ports, Wiring wiring) {
+      Operands operands, Segments segments, Transfers transfers, IoPorts ports, Wiring wiring) {
     this.operands = operands;
     this.cpu = operands.cpu;
     this.segments = segments;

@@ -12,9 +12,9 @@ import vmft.control.ReplicaRequest;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.RemoteOriginal;
 import vmft.host.loops.ClusterClient;
-import vmft.host.loops.Context;
 import vmft.host.loops.Decisions;
 import vmft.host.loops.EventLoop;
+import vmft.host.loops.LoopContext;
 import vmft.host.loops.Original;
 import vmft.host.loops.Promise;
 import vmft.host.records.Blueprint;
@@ -30,8 +30,8 @@ import vmft.tas.TestAndSet.Verdict;
 /** The real arbiter and the real replicas. Each request is a job of the loop. */
 public record RemoteCluster(EventLoop loop, Registry registry) implements ClusterClient {
 
-  public Context context(Consumer<String> log) {
-    return new Context(loop, this, Decisions.REAL, log);
+  public LoopContext context(Consumer<String> log) {
+    return new LoopContext(loop, this, Decisions.REAL, log);
   }
 
   /**
@@ -40,7 +40,7 @@ public record RemoteCluster(EventLoop loop, Registry registry) implements Cluste
    * @throws IOException with one line if no majority of the hosts answers
    */
   public static <T> T run(
-      Registry registry, Consumer<String> log, Function<Context, Promise<T>> command)
+      Registry registry, Consumer<String> log, Function<LoopContext, Promise<T>> command)
       throws IOException, InterruptedException {
     try (ThreadLoop loop = new ThreadLoop("command")) {
       return loop.await(() -> command.apply(new RemoteCluster(loop, registry).context(log)));

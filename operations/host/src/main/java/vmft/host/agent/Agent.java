@@ -16,7 +16,7 @@ import vmft.host.files.Blueprints;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.Neighbours;
 import vmft.host.loops.ClusterClient;
-import vmft.host.loops.Context;
+import vmft.host.loops.LoopContext;
 import vmft.host.loops.MachineController;
 import vmft.host.loops.MachineFiles;
 import vmft.host.loops.Promise;
@@ -70,7 +70,7 @@ public final class Agent implements MachineController.Runner {
     this.assignment = assignment;
     this.folder = MachineFolder.of(registry.hosts(), assignment.name());
     this.tls = run.setup().tls();
-    Context context = new RemoteCluster(loop, registry).context(run.setup().events()::note);
+    LoopContext context = new RemoteCluster(loop, registry).context(run.setup().events()::note);
     this.controller =
         new MachineController(context, assignment.name(), folder, this, assignment.invited());
   }
@@ -95,7 +95,10 @@ public final class Agent implements MachineController.Runner {
     }
   }
 
-  /** After an interrupt, the monitor makes this wait until the replica has ended. */
+  /**
+   * Releases the machine's folder. After an interrupt, the monitor makes this wait until the
+   * replica has ended.
+   */
   private synchronized void release() throws IOException {
     early.close();
     controller.unlock();

@@ -20,7 +20,7 @@ import vmft.host.decisions.UpRequest;
 import vmft.host.files.Blueprints;
 import vmft.host.files.MachineFolder;
 import vmft.host.loops.ClusterClient;
-import vmft.host.loops.Context;
+import vmft.host.loops.LoopContext;
 import vmft.host.loops.MachineCommand;
 import vmft.host.loops.Observation;
 import vmft.host.loops.Promise;
@@ -83,7 +83,7 @@ public record Operator(Registry registry, String name, Consumer<String> log) {
     }
   }
 
-  MachineCommand command(Context context, Sources sources) {
+  MachineCommand command(LoopContext context, Sources sources) {
     MachineFolder folder = MachineFolder.of(registry.hosts(), name);
     return new MachineCommand(context, name, folder, new LocalInputs(folder, sources));
   }

@@ -35,7 +35,7 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
   private static final Duration ABSENCE = Duration.ofMinutes(2);
 
   /** How long each candidate is given before the next one tries, too. */
-  private static final Duration TURN = Duration.ofMinutes(2);
+  private static final Duration FETCH_TURN = Duration.ofMinutes(2);
 
   /**
    * The machines that do not run, and whose memory or current volume no other host that is up has.
@@ -74,7 +74,7 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
         && hosts().stream().noneMatch(it -> !it.equals(host) && fleet.isUp(it));
   }
 
-  /** Those of them that need not be replaced. */
+  /** Returns the keepers that need not be replaced. */
   private List<String> staying() {
     return hosts().stream()
         .flatMap(it -> fleet.host(it).stream())
@@ -98,8 +98,9 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
   }
 
   /**
-   * If the hosts of both replicas shut down, the backup's host keeps the second copy. No other one
-   * does, because it would continue a machine for which it has no room.
+   * Whether a host may keep a copy. If the hosts of both replicas shut down, the backup's host
+   * keeps the second copy. No other one does, because it would continue a machine for which it has
+   * no room.
    */
   private boolean isEligible(HostRecord host, Description description) {
     boolean followed = host.name().equals(machine.lastBackup());
@@ -169,7 +170,7 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
       return Optional.empty();
     }
     int place = candidates().indexOf(here.host());
-    boolean inTurn = place >= 0 && machine.isSilentFor(TURN.multipliedBy(place));
+    boolean inTurn = place >= 0 && machine.isSilentFor(FETCH_TURN.multipliedBy(place));
     boolean hasLost = machine.keepers().contains(here.host()) && !hasAll(here);
     if (!inTurn && !hasLost) {
       return Optional.empty();
@@ -193,7 +194,9 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
     return hasMemory && hasDisk && here.hasGuest();
   }
 
-  /** Only then is it known that its files have not gone back. */
+  /**
+   * Whether a host has reported its copy. Only then is it known that its files have not gone back.
+   */
   private boolean isReported(String host) {
     return machine.copies().unreported().stream().noneMatch(it -> it.host().equals(host));
   }

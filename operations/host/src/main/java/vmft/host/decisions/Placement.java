@@ -54,22 +54,22 @@ public record Placement(
     boolean leaving) {
 
   /** How long each host is given to act before the next one in turn does. */
-  public static final Duration TURN = Duration.ofSeconds(5);
+  public static final Duration START_TURN = Duration.ofSeconds(5);
 
-  /** The same for a host that starts a backup, and first fetches the guest. */
-  public static final Duration JOIN = Duration.ofSeconds(10);
+  /** How long each host is given to start a backup, for which it first fetches the guest. */
+  public static final Duration JOIN_TURN = Duration.ofSeconds(10);
 
-  /** The same for a host that is up, and has a store or saved memory to load. */
+  /** How long a host is given if it is up, and has a store or saved memory to load. */
   public static final Duration RECOVERY = Duration.ofSeconds(20);
 
-  /** The same for a replacing command, between the power-off and its boot. */
+  /** How long a command that replaces a machine is given between the power-off and its boot. */
   private static final Duration COMMAND = Duration.ofSeconds(15);
 
-  /** The same for a host that could boot the command's guest. Then the old one boots. */
+  /** How long a host is given to boot such a command's guest. After that, the old guest boots. */
   public static final Duration REPLACEMENT = Duration.ofMinutes(1);
 
   /** The longest wait for a host with a recent copy of the volume. */
-  public static final Duration RETURN = Duration.ofMinutes(1);
+  public static final Duration MAX_WAIT_FOR_COPY = Duration.ofMinutes(1);
 
   /** The longest time for which services boot without a backup; see {@link #isHeadStart}. */
   public static final Duration HEAD_START = Duration.ofSeconds(20);
@@ -124,7 +124,10 @@ public record Placement(
         .map(NextStep.EndReplacement::new);
   }
 
-  /** Empty if the machine should run, and this host may have a replica of it. */
+  /**
+   * Returns why this host stays out, or empty if the machine should run and this host may have a
+   * replica of it.
+   */
   private Optional<NextStep> stayOut() {
     Optional<HostRecord> host = fleet.host(here.host());
     boolean excluded = host.flatMap(HostRecord::facts).filter(this::isExcluded).isPresent();
@@ -194,7 +197,7 @@ public record Placement(
             && !slow.equals(here.host())
             && !fleet.hasBrokenLink(here.host())
             && fleet.isFit(here.host(), machine);
-    Duration turn = waitForRecentCopy(slow).plus(JOIN.multipliedBy(isFavoured ? 0 : place));
+    Duration turn = waitForRecentCopy(slow).plus(JOIN_TURN.multipliedBy(isFavoured ? 0 : place));
     boolean inTurn = place >= 0 && vacant.compareTo(turn) >= 0;
     return invited || inTurn
         ? new NextStep.Join(machine.holder().address().orElseThrow(), second)
@@ -238,7 +241,7 @@ public record Placement(
             .flatMap(it -> it.services().stream())
             .anyMatch(ServicesReport.Service::runs);
     return !(place == 0 && serviceRuns)
-        && vacant.compareTo(HEAD_START.plus(JOIN.multipliedBy(Math.max(0, place)))) < 0;
+        && vacant.compareTo(HEAD_START.plus(JOIN_TURN.multipliedBy(Math.max(0, place)))) < 0;
   }
 
   /**
@@ -247,7 +250,8 @@ public record Placement(
    * backup if that host never returns.
    */
   private Duration waitForRecentCopy(String slowHost) {
-    Duration copy = Duration.ofSeconds(Math.min(RETURN.toSeconds(), usedBytes / COPIED_PER_SECOND));
+    Duration copy =
+        Duration.ofSeconds(Math.min(MAX_WAIT_FOR_COPY.toSeconds(), usedBytes / COPIED_PER_SECOND));
     boolean waits =
         machine.olderCopies().stream()
             .findFirst()
@@ -258,7 +262,7 @@ public record Placement(
             .filter(it -> !it.name().equals(slowHost) && !fleet.hasBadLink(it.name()))
             .filter(it -> it.silence().compareTo(copy) < 0)
             .isPresent();
-    return waits && copy.compareTo(TURN) >= 0 ? copy : Duration.ZERO;
+    return waits && copy.compareTo(START_TURN) >= 0 ? copy : Duration.ZERO;
   }
 
   /** An operator has asked for a boot. */
@@ -298,7 +302,7 @@ public record Placement(
     }
     // The holder's host comes first, because it may have saved the memory.
     return startAfter(
-        isHoldersHost() ? MachineRecord.LOST : MachineRecord.LOST.plus(TURN),
+        isHoldersHost() ? MachineRecord.LOST : MachineRecord.LOST.plus(START_TURN),
         new Start(volume(), false, Reliance.DESCRIPTION_AND_SILENCE));
   }
 
@@ -312,7 +316,7 @@ public record Placement(
         machine.copies().furthest().stream()
             .findFirst()
             .filter(first -> !first.equals(store.get()) && machine.faultOf(first).isEmpty())
-            .map(first -> fleet.isUp(first.host()) ? RECOVERY : TURN)
+            .map(first -> fleet.isUp(first.host()) ? RECOVERY : START_TURN)
             .orElse(Duration.ZERO);
     return startAfter(headStart, new NextStep.Recover(store.get(), volume()));
   }

@@ -68,17 +68,20 @@ public final class Disposal {
    * @param used ids of the files that the replica starts from
    */
   static Disposal setAsideUnlessOlder(
-      Context context, MachineFiles files, Observation seen, Set<String> used) throws IOException {
+      LoopContext context, MachineFiles files, Observation seen, Set<String> used)
+      throws IOException {
     return setAsideUnlessOlder(context, files, seen, used, Optional.empty());
   }
 
   /**
-   * The same before this host fetches a copy. No guest changes the volumes, so they compare.
+   * Sets copies aside before this host fetches one, unless they are older. No guest changes the
+   * volumes meanwhile, so their progress can be compared.
    *
    * @param original the progress of the volume that it fetches
    */
   static Disposal setAsideUnlessOlder(
-      Context context, MachineFiles files, Observation seen, Progress original) throws IOException {
+      LoopContext context, MachineFiles files, Observation seen, Progress original)
+      throws IOException {
     Optional<String> reason = Optional.empty();
     // An up takes no lock, and may just have created the first copy of a boot.
     Set<String> seeds = new HashSet<>();
@@ -95,7 +98,7 @@ public final class Disposal {
   }
 
   private static Disposal setAsideUnlessOlder(
-      Context context,
+      LoopContext context,
       MachineFiles files,
       Observation seen,
       Set<String> used,
@@ -137,7 +140,7 @@ public final class Disposal {
   }
 
   private static void setAside(
-      Context context,
+      LoopContext context,
       MachineFiles files,
       Observation seen,
       Map<Item, List<String>> moved,
@@ -213,8 +216,8 @@ public final class Disposal {
   }
 
   /** Gives back the room that a failed join or fetch has taken, once {@link Retention} agrees. */
-  static void deleteHalfCopy(Context context, MachineFiles files, Observation seen, NextStep step)
-      throws IOException {
+  static void deleteHalfCopy(
+      LoopContext context, MachineFiles files, Observation seen, NextStep step) throws IOException {
     Blueprint blueprint = seen.blueprint();
     Retention retention = new Retention(seen.machine(), files.host());
     if (!context.decisions().givesUpHalfCopy(retention, seen, step)) {

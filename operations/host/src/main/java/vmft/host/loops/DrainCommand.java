@@ -29,7 +29,7 @@ public final class DrainCommand {
   /** A working {@code vmft host} records a drain within seconds. */
   private static final Duration RECORD = Duration.ofMinutes(2);
 
-  private final Context context;
+  private final LoopContext context;
   private final Host host;
   private final Poll poll;
 
@@ -39,7 +39,7 @@ public final class DrainCommand {
   /** The machines that do not run, and of which this host has kept a copy. */
   private final Set<String> kept = new TreeSet<>();
 
-  public DrainCommand(Context context, Host host) {
+  public DrainCommand(LoopContext context, Host host) {
     this.context = context;
     this.host = host;
     this.poll = new Poll(context);
@@ -131,7 +131,10 @@ public final class DrainCommand {
         : poll.again("Waiting for a second copy of %s", String.join(", ", waiting));
   }
 
-  /** At each read, because this host may stop counting as soon as its drain is recorded. */
+  /**
+   * Notes a machine that this host keeps. This happens at each read, because the host may stop
+   * counting as soon as its drain is recorded.
+   */
   private void noteIfKept(MachineRecord machine, String self) {
     if (machine.described().isPresent() && machine.keepers().contains(self)) {
       kept.add(machine.name());

@@ -32,7 +32,7 @@ public final class HostController {
     void publish(Fleet fleet);
   }
 
-  private final Context context;
+  private final LoopContext context;
   private final EventLoop loop;
   private final Host host;
   private final Supervisor supervisor;
@@ -55,7 +55,8 @@ public final class HostController {
   /**
    * @param isHost whether the others reach this process; see {@link IdentityCheck}
    */
-  public HostController(Context context, Host host, Supervisor supervisor, BooleanSupplier isHost) {
+  public HostController(
+      LoopContext context, Host host, Supervisor supervisor, BooleanSupplier isHost) {
     this.isHost = isHost;
     this.context = context;
     this.loop = context.loop();

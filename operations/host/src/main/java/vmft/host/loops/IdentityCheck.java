@@ -9,7 +9,10 @@ import vmft.host.decisions.Identity;
 
 /** Finds the {@link Identity} of one process. A replica that runs does not need it. */
 public final class IdentityCheck {
-  /** After a power cut, the first election waits for the answer. */
+  /**
+   * The pause between checks while the identity is unconfirmed. After a power cut, the first
+   * election waits for the answer.
+   */
   private static final Duration UNCONFIRMED_PAUSE = Duration.ofMillis(250);
 
   private static final Duration REFUSED_PAUSE = Duration.ofSeconds(2);
@@ -20,16 +23,16 @@ public final class IdentityCheck {
   /** {@code vmft host} may be starting, or busy. */
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-  private final Context context;
+  private final LoopContext context;
   private final Notes notes;
   private Identity known = Identity.UNCONFIRMED;
 
-  public IdentityCheck(Context context) {
+  public IdentityCheck(LoopContext context) {
     this.context = context;
     this.notes = context.notes();
   }
 
-  /** As of the last check of {@link #watch}. */
+  /** Whether this process acts as its host, as of the last check of {@link #watch}. */
   public boolean isHost() {
     return known.acts(false);
   }

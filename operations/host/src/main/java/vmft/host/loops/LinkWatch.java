@@ -16,18 +16,24 @@ import vmft.host.records.LinkRecord;
  * seconds, so a host that was frozen or cut off itself blames no link.
  */
 final class LinkWatch {
-  /** They take longer than the arbiter needs to notice that a host is dead. */
+  /**
+   * The number of failed probes after which a link counts as broken. They take longer than the
+   * arbiter needs to notice that a host is dead.
+   */
   private static final int FAILED_PROBES = 5;
 
-  /** They take longer than a starting host needs for its first record. */
+  /**
+   * The number of answered probes after which a host that the arbiter does not hear from is
+   * reported. They take longer than a starting host needs for its first record.
+   */
   private static final int ANSWERED_PROBES = 3;
 
-  private final Context context;
+  private final LoopContext context;
   private final Map<String, Peer> peers = new HashMap<>();
   private Promise<Boolean> write = Promise.of(true);
   private List<BrokenLink> logged = List.of();
 
-  LinkWatch(Context context) {
+  LinkWatch(LoopContext context) {
     this.context = context;
   }
 
@@ -79,10 +85,13 @@ final class LinkWatch {
   private final class Peer {
     private final String name;
 
-    /** In a row, while other hosts hear from it. */
+    /** The number of probes in a row that have failed while other hosts hear from the host. */
     private int failures;
 
-    /** In a row, while the arbiter does not hear from it. */
+    /**
+     * The number of probes in a row that the host has answered while the arbiter does not hear from
+     * it.
+     */
     private int answers;
 
     private Promise<Boolean> probe = Promise.of(true);

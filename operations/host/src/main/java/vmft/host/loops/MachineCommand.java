@@ -61,7 +61,7 @@ public final class MachineCommand {
     long epochSeconds();
   }
 
-  final Context context;
+  final LoopContext context;
   final String name;
   final MachineFiles files;
 
@@ -76,12 +76,12 @@ public final class MachineCommand {
   /** The life that {@link #recover} has given the files. */
   private Optional<String> adopted = Optional.empty();
 
-  // Only for up
+  // Only the command up uses these fields.
   private long firstTerm = -1;
   private boolean runWasReplaced;
   private long answeredAt;
 
-  public MachineCommand(Context context, String name, MachineFiles files, Inputs inputs) {
+  public MachineCommand(LoopContext context, String name, MachineFiles files, Inputs inputs) {
     this.context = context;
     this.loop = context.loop();
     this.cluster = context.cluster();
@@ -273,7 +273,10 @@ public final class MachineCommand {
                             e -> loop.run(lock.get()::close).then(done -> Promise.failed(e))));
   }
 
-  /** If the command is cut short, the files are set aside, and it can be repeated. */
+  /**
+   * Makes a kept copy the machine's current one. If the command is cut short, the files are set
+   * aside, and it can be repeated.
+   */
   private Promise<Boolean> adopt(Change.Adopt adopt, MachineRecord machine) {
     Description next = adopt.next();
     KeptCopy copy = adopt.copy();

@@ -80,7 +80,7 @@ public final class MachineController {
   private static final Optional<Exit> IDLE = Optional.of(new Exit(Optional.empty()));
   private static final Optional<Exit> AGAIN = Optional.empty();
 
-  private final Context context;
+  private final LoopContext context;
   private final EventLoop loop;
   private final String name;
   private final MachineFiles files;
@@ -90,7 +90,7 @@ public final class MachineController {
   private final IdentityCheck identity;
   private final Notes notes;
 
-  /** Null until this process has it. */
+  /** The lock of the machine's folder, or null until this process has it. */
   private volatile MachineFiles.Lock lock;
 
   private Optional<ReplicaLifecycle> running = Optional.empty();
@@ -103,7 +103,7 @@ public final class MachineController {
   /** Whether the last replica here has ended with an error. */
   private boolean hasFailed;
 
-  /** Shorter than usual right after a failure. */
+  /** The present interval of polling, which is shorter than usual right after a failure. */
   private Duration poll = POLL;
 
   /**
@@ -112,7 +112,7 @@ public final class MachineController {
    *     has nothing to do.
    */
   public MachineController(
-      Context context, String name, MachineFiles files, Runner runner, boolean invited) {
+      LoopContext context, String name, MachineFiles files, Runner runner, boolean invited) {
     this.context = context;
     this.loop = context.loop();
     this.name = name;
@@ -137,7 +137,7 @@ public final class MachineController {
     pause.complete(null);
   }
 
-  /** For any thread, after the loop has stopped. */
+  /** Releases the folder's lock. Any thread may call this after the loop has stopped. */
   public void unlock() throws IOException {
     if (lock != null) {
       lock.close();
@@ -264,7 +264,7 @@ public final class MachineController {
 
   /** Takes a step that needs no replica. The caller holds the lock of the folder. */
   static Promise<Void> takeIdleStep(
-      Context context, MachineFiles files, Observation seen, NextStep step) {
+      LoopContext context, MachineFiles files, Observation seen, NextStep step) {
     MachineRecord machine = seen.machine();
     if (machine.description().isEmpty()) {
       return Promise.done();
@@ -295,9 +295,9 @@ public final class MachineController {
     return tidy;
   }
 
-  /** The same two claims as those of {@code vmft start}. */
+  /** Ends a replacement with the same two claims as {@code vmft start} makes. */
   private static Promise<Void> endReplacement(
-      Context context, MachineRecord machine, Blueprint blueprint) {
+      LoopContext context, MachineRecord machine, Blueprint blueprint) {
     ClusterClient cluster = context.cluster();
     Description now = machine.description().orElseThrow();
     Description next = now.changed(Description.Wanted.RUNNING, now.detached(), blueprint);

@@ -26,7 +26,7 @@ public record Observation(
     Duration watched,
     Duration vacant) {
 
-  /** Only for a machine that has one. */
+  /** Returns the machine's description, which must exist. */
   public Description description() {
     return machine.description().orElseThrow();
   }
@@ -35,7 +35,7 @@ public record Observation(
     return description().blueprint();
   }
 
-  /** Of the running machine's volume; 0 if that is unknown. */
+  /** Returns the used bytes of the running machine's volume, or 0 if that is unknown. */
   long usedBytes() {
     return holder.map(Observation::usedBytes).orElse(0L);
   }
@@ -44,7 +44,7 @@ public record Observation(
     return volume(live).map(VolumeReport::usedBytes).orElse(0L);
   }
 
-  /** Of that volume. */
+  /** Returns the number of damaged blocks in the running machine's volume. */
   long damagedBlocks() {
     return holder.flatMap(Observation::volume).map(VolumeReport::damagedBlocks).orElse(0L);
   }
@@ -53,13 +53,15 @@ public record Observation(
     return Optional.ofNullable(replica.reach()).map(Reach::volume);
   }
 
-  /** The same once every host has had its turn to become the backup. */
+  /**
+   * Returns this observation as it would be once every host has had its turn to become the backup.
+   */
   Observation afterAllTurns() {
     return new Observation(
         fleet,
         machine,
         holder,
         watched,
-        Placement.JOIN.multipliedBy(fleet.hosts().size()).plus(Placement.RETURN));
+        Placement.JOIN_TURN.multipliedBy(fleet.hosts().size()).plus(Placement.MAX_WAIT_FOR_COPY));
   }
 }

@@ -12,7 +12,7 @@ import vmft.protocol.ReplicaState;
 
 /** Follows one machine at the arbiter and at its holder. */
 public final class Observer {
-  private final Context context;
+  private final LoopContext context;
   private final String name;
   private final boolean noLocalReplica;
   private final Watch watch = new Watch();
@@ -21,7 +21,7 @@ public final class Observer {
    * @param noLocalReplica whether the caller has the lock of the machine's folder, or has found it
    *     free
    */
-  public Observer(Context context, String name, boolean noLocalReplica) {
+  public Observer(LoopContext context, String name, boolean noLocalReplica) {
     this.context = context;
     this.name = name;
     this.noLocalReplica = noLocalReplica;

@@ -15,7 +15,7 @@ public final class Poll {
   private final Notes notes;
   private long began;
 
-  Poll(Context context) {
+  Poll(LoopContext context) {
     loop = context.loop();
     notes = context.notes();
     began = loop.now();
@@ -44,7 +44,7 @@ public final class Poll {
   }
 
   /** Reads the fleet, and outlasts an election at the arbiter, which does not undo a command. */
-  public static Promise<Fleet> readAfterCommand(Context context) {
+  public static Promise<Fleet> readAfterCommand(LoopContext context) {
     return read(context, Optional.of("The hosts have the command, and carry it out then"));
   }
 
@@ -53,14 +53,14 @@ public final class Poll {
    *
    * @param patient whether to wait without a limit
    */
-  public static Promise<Fleet> readBeforeCommand(Context context, boolean patient) {
+  public static Promise<Fleet> readBeforeCommand(LoopContext context, boolean patient) {
     return read(context, patient ? Optional.empty() : Optional.of("Nothing has changed"));
   }
 
   /**
    * @param whenLate ends the error after too long a wait; empty if no wait is too long
    */
-  private static Promise<Fleet> read(Context context, Optional<String> whenLate) {
+  private static Promise<Fleet> read(LoopContext context, Optional<String> whenLate) {
     Poll poll = new Poll(context);
     return Promise.repeat(
         () -> context.cluster().read().handle(Poll::done, e -> poll.awaitMajority(e, whenLate)));

@@ -18,15 +18,18 @@ import vmft.replica.ReplicaStatus;
 
 /** Carries out the steps of a {@link Relief} for one machine, and keeps its times. */
 public final class ReliefController {
-  /** Well within the time for which a vacancy holds. */
+  /** The interval at which a vacancy is renewed. It is well within the time for which one holds. */
   private static final Duration RENEWAL = Duration.ofSeconds(3);
 
-  /** After an attempt to replace a slow backup. It doubles with each one, up to five hours. */
+  /**
+   * The pause after the first attempt to replace a slow backup. It doubles with each attempt, up to
+   * five hours.
+   */
   private static final Duration FIRST_REST = Duration.ofMinutes(5);
 
   private static final int MAX_DOUBLINGS = 6;
 
-  private final Context context;
+  private final LoopContext context;
   private final EventLoop loop;
   private final String name;
   private final Notes notes;
@@ -44,7 +47,7 @@ public final class ReliefController {
   private boolean warned;
   private boolean wasJoining;
 
-  public ReliefController(Context context, String name) {
+  public ReliefController(LoopContext context, String name) {
     this.context = context;
     this.loop = context.loop();
     this.name = name;
@@ -97,7 +100,7 @@ public final class ReliefController {
     return take(step, relief.machine());
   }
 
-  /** For any replica that does not leave now. */
+  /** Returns the next step of a replica that does not leave now. */
   Promise<Step> whileStaying(Fleet fleet, ReplicaStatus own) {
     if (leaving) {
       forgetSearch();

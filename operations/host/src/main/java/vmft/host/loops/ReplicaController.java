@@ -26,7 +26,7 @@ final class ReplicaController {
   /** How long one request to the arbiter or to a replica may take. */
   static final Duration ANSWER = Duration.ofSeconds(5);
 
-  /** Between two turns while something is under way. */
+  /** The interval between two turns while something is under way. */
   private static final Duration TICK = Duration.ofMillis(100);
 
   /** A backup that waits for its replacement asks the primary each time. */
@@ -35,7 +35,7 @@ final class ReplicaController {
   /** Each attempt pauses the guest. */
   private static final Duration SAVE_RETRY = Duration.ofSeconds(5);
 
-  private final Context context;
+  private final LoopContext context;
   private final EventLoop loop;
   private final ClusterClient cluster;
   private final ReplicaRecords records;
@@ -67,7 +67,7 @@ final class ReplicaController {
    * @param self what the replica says in its claims
    */
   ReplicaController(
-      Context context,
+      LoopContext context,
       MachineFiles files,
       Disposal disposal,
       VolumeLabel label,

@@ -73,7 +73,7 @@ public final class ReplicaLifecycle {
     boolean fallBack(StoreException damage);
   }
 
-  private final Context context;
+  private final LoopContext context;
   private final ClusterClient cluster;
   private final MachineFiles files;
   private final Observation seen;
@@ -87,17 +87,17 @@ public final class ReplicaLifecycle {
   /** What {@link #load} has found wrong with the store, for the arbiter. */
   private Optional<StoreRecord> storeFault = Optional.empty();
 
-  /** Null until the folder is ready for the replica. */
+  /** The disposal of the folder's old files, or null until the folder is ready for the replica. */
   private Disposal disposal;
 
-  /** Null until the replica is loaded. */
+  /** The volume's label, or null until the replica is loaded. */
   private VolumeLabel label;
 
-  /** Null until the replica runs. */
+  /** The replica's controller, or null until the replica runs. */
   private ReplicaController controller;
 
   public ReplicaLifecycle(
-      Context context,
+      LoopContext context,
       MachineFiles files,
       Observation seen,
       NextStep step,
@@ -129,7 +129,7 @@ public final class ReplicaLifecycle {
     return step;
   }
 
-  /** Empty unless the machine is durable. */
+  /** Returns the replica's store, or empty unless the machine is durable. */
   public Optional<Copy> store() {
     return store;
   }
@@ -275,7 +275,9 @@ public final class ReplicaLifecycle {
         .then(won -> won ? label.set(memory).map(done -> true) : Promise.of(false));
   }
 
-  /** Empty while the claim may still win. */
+  /**
+   * Attempts a claim, and returns whether it has won. The result is empty while it may still win.
+   */
   private Promise<Optional<Boolean>> verdictOn(Write claim) {
     return cluster
         .attempt(claim, Registry.TIMEOUT)

@@ -33,7 +33,7 @@ final class ReplicaRecords {
    */
   static final String ONLY_MEMORY = "memory";
 
-  /** As often as a live replica repeats its claim. */
+  /** The interval at which the records are renewed. A live replica repeats its claim as often. */
   private static final Duration RENEWAL = Duration.ofSeconds(5);
 
   /** The supervisor says at once when there is news, so this is only a fallback. */
@@ -85,7 +85,7 @@ final class ReplicaRecords {
    * @param self what the replica says in its claims
    */
   ReplicaRecords(
-      Context context,
+      LoopContext context,
       MachineFiles files,
       Disposal disposal,
       Observation seen,
@@ -108,7 +108,7 @@ final class ReplicaRecords {
     this.renewedAt = readAt - RENEWAL.toNanos();
   }
 
-  /** As of the last read, which may be long ago. */
+  /** Returns the last read of the arbiter, which may be long ago. */
   Fleet fleet() {
     return fleet;
   }

@@ -19,7 +19,7 @@ import vmft.host.records.Records.Reliance;
  * Takes the step {@link Fetch}. The copy counts once it is recorded as the backup of a term, which
  * the arbiter refuses if the machine has been started or changed meanwhile.
  */
-record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch step) {
+record SecondCopy(LoopContext context, MachineFiles files, Observation seen, Fetch step) {
 
   /** The caller holds the lock of the folder. */
   Promise<Void> fetch() {
@@ -125,7 +125,10 @@ record SecondCopy(Context context, MachineFiles files, Observation seen, Fetch s
                     : Promise.done());
   }
 
-  /** From now on the files are set aside if an arbiter forgets them. */
+  /**
+   * Reports the new copy to the arbiter. From then on, its files are set aside if an arbiter
+   * forgets them.
+   */
   private Promise<Void> report(MachineRecord machine, Original original) {
     if (machine.version() != seen.machine().version()
         || !machine.keepers().contains(files.host())) {

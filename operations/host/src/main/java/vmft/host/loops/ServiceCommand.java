@@ -28,16 +28,25 @@ public final class ServiceCommand {
   /** A guest that boots on a busy host reports its services within this time. */
   private static final Duration BOOT = Duration.ofSeconds(60);
 
-  /** After an outage of the arbiter, a machine seems lost until its replica has claimed again. */
+  /**
+   * The time in which a live replica claims again. After an outage of the arbiter, a machine seems
+   * lost until it has.
+   */
   private static final Duration RENEWAL = Duration.ofSeconds(6);
 
-  /** For the services to start or to end. The first start of a database can take minutes. */
+  /**
+   * The time limit for the services to start or to end. The first start of a database can take
+   * minutes.
+   */
   private static final Duration SERVICES = Duration.ofMinutes(10);
 
   /** A service that fails at once does so within this time. */
   private static final Duration SETTLED = Duration.ofSeconds(2);
 
-  /** The same for one that loads an interpreter first. */
+  /**
+   * The time within which an updated service fails if it fails at once. It allows for loading an
+   * interpreter first.
+   */
   private static final Duration UPDATE_SETTLED = Duration.ofSeconds(10);
 
   /** How a command reaches the present guest, and spreads the next one. Every method may block. */
@@ -52,7 +61,7 @@ public final class ServiceCommand {
     void stopServices() throws IOException;
   }
 
-  private final Context context;
+  private final LoopContext context;
   private final String name;
   private final MachineCommand command;
   private final Guests guests;
@@ -60,7 +69,7 @@ public final class ServiceCommand {
   /** Whether the guest has accepted the order to power off. */
   private boolean stopping;
 
-  /** Of the description, as {@link #powerOff} has last read it. */
+  /** The version of the description that {@link #powerOff} has last read. */
   private long lastVersion;
 
   public ServiceCommand(MachineCommand command, Guests guests) {
@@ -123,7 +132,10 @@ public final class ServiceCommand {
     };
   }
 
-  /** If another command has booted the machine meanwhile, its replicas have deleted the guest. */
+  /**
+   * Returns the hosts that still have the guest. If another command has booted the machine
+   * meanwhile, its replicas have deleted it.
+   */
   private Set<String> stillStocked(Set<String> hosts, Observation before, boolean announced) {
     return lastVersion <= before.machine().version() + (announced ? 1 : 0) ? hosts : Set.of();
   }

@@ -14,7 +14,7 @@ import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 
 /** Waits until the hosts have carried out {@code vmft stop}. */
-public record StopOutcome(Context context, String name) {
+public record StopOutcome(LoopContext context, String name) {
   /**
    * Fails if another command starts the machine again.
    *

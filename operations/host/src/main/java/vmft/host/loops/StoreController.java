@@ -16,10 +16,13 @@ final class StoreController {
   /** A record that an earlier process has sent for the same store may arrive late. */
   private static final Duration CHECK = Duration.ofMinutes(1);
 
-  /** A disk that takes longer hangs, and then the volume does not change either. */
-  private static final Duration LABEL = Duration.ofSeconds(1);
+  /**
+   * The timeout for writing the volume's label. A disk that exceeds it counts as hung, and then the
+   * volume does not change either.
+   */
+  private static final Duration LABEL_TIMEOUT = Duration.ofSeconds(1);
 
-  private final Context context;
+  private final LoopContext context;
   private final ClusterClient cluster;
   private final String name;
   private final Copy store;
@@ -33,7 +36,7 @@ final class StoreController {
   private boolean stopped;
 
   StoreController(
-      Context context,
+      LoopContext context,
       MachineFiles files,
       VolumeLabel label,
       Observation seen,
@@ -79,10 +82,13 @@ final class StoreController {
     }
   }
 
-  /** The volume is about to change without the store. */
+  /**
+   * Removes the store's name from the volume's label, because the volume is about to change without
+   * the store.
+   */
   private Promise<Void> unlabel() {
     labelled = false;
-    Promise<Void> over = context.loop().delay(LABEL);
+    Promise<Void> over = context.loop().delay(LABEL_TIMEOUT);
     label.set("").listen(over::complete, over::fail);
     return over;
   }
@@ -95,7 +101,10 @@ final class StoreController {
     return cluster.read(name).then(it -> stopped ? Promise.done() : step.apply(it.machine(name)));
   }
 
-  /** Always writes a new version, because an older one that says "kept" may still be on its way. */
+  /**
+   * Records that the store has lapsed. It always writes a new version, because an older one that
+   * says "kept" may still be on its way.
+   */
   private Promise<Void> lapse(MachineRecord machine, String why) {
     return write(cluster, name, machine.nextRecord(store, State.LAPSED, why))
         .then(

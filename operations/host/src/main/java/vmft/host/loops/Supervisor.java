@@ -34,7 +34,10 @@ public final class Supervisor {
   /** A machine that cannot start must not keep the host busy. */
   private static final long MAX_BACKOFF = TimeUnit.SECONDS.toNanos(32);
 
-  /** The same for a copy that cannot be fetched. */
+  /**
+   * The least time between two attempts to fetch a copy, so that one that fails does not keep the
+   * host busy.
+   */
   private static final long FETCH_PAUSE = TimeUnit.SECONDS.toNanos(5);
 
   /** The files of a stopped machine are measured this often, because a restore may replace them. */
@@ -67,27 +70,27 @@ public final class Supervisor {
 
   /** The process of a replica. */
   public interface Child {
-    /** Empty while it runs. */
+    /** Returns the process's exit code, or empty while it runs. */
     OptionalInt exitCode();
 
     /** Where its output is, for the operator. */
     String log();
 
-    /** Its last line, without the program's name. It may block. */
+    /** Returns the process's last line, without the program's name. This may block. */
     String lastWords();
   }
 
   /** What a replica has to know at once. */
   private record News(long version, Map<String, HostAndPort> gateways, List<String> departing) {}
 
-  private final Context context;
+  private final LoopContext context;
   private final EventLoop loop;
   private final Host host;
   private final Surveyor surveyor;
   private final JoinLimit joins;
   private final Map<String, Supervised> machines = new HashMap<>();
 
-  public Supervisor(Context context, Host host, Surveyor surveyor) {
+  public Supervisor(LoopContext context, Host host, Surveyor surveyor) {
     this.surveyor = surveyor;
     this.context = context;
     this.loop = context.loop();

@@ -23,10 +23,13 @@ import vmft.host.records.Room;
  * runs beside the {@link Supervisor}, so that no start waits for it.
  */
 public final class Surveyor {
-  /** Between two surveys for one machine, unless its term or its settings change. */
+  /** The interval between two surveys for one machine, unless its term or its settings change. */
   private static final Duration PERIOD = Duration.ofSeconds(4);
 
-  /** Until a copy is tried again in the room in which it has failed. The data may shrink. */
+  /**
+   * The time after which a copy is tried again in the room in which it has failed. The data may
+   * shrink.
+   */
   private static final Duration COPY_RETRY = Duration.ofHours(1);
 
   /** The probes of this host. Every method may block. */
@@ -51,12 +54,12 @@ public final class Surveyor {
     Optional<Obstacle> releaseObstacle(HostAndPort live) throws IOException;
   }
 
-  private final Context context;
+  private final LoopContext context;
   private final EventLoop loop;
   private final Host host;
   private final Map<String, Surveyed> machines = new HashMap<>();
 
-  public Surveyor(Context context, Host host) {
+  public Surveyor(LoopContext context, Host host) {
     this.context = context;
     this.loop = context.loop();
     this.host = host;
@@ -98,7 +101,7 @@ public final class Surveyor {
     /** The machine when that failure was noted. */
     private MachineRecord failedIn;
 
-    /** Of the last report that has been read. */
+    /** The version of the last report that has been read. */
     private long knownVersion;
 
     private long writtenVersion;
@@ -235,7 +238,10 @@ public final class Surveyor {
               });
     }
 
-    /** Only a host that could not hold the whole volume asks how much of it is used. */
+    /**
+     * Finds out whether this host lacks room for a machine. Only a host that could not hold the
+     * whole volume asks how much of it is used.
+     */
     private Promise<Optional<Obstacle>> ofRoom(Blueprint blueprint, Optional<HostAndPort> live) {
       long most = Math.max(tooFewBytes, Room.neededBy(blueprint, Long.MAX_VALUE));
       return loop.call(() -> most == 0 || new Room(files.freeBytes(), 0).obstacleTo(most).isEmpty())

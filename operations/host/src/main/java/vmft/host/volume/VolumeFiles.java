@@ -38,7 +38,7 @@ public record VolumeFiles(Path image, OtherCopies others, Findings findings) {
   /** A region that changes while it is read looks damaged, until its table is opened again. */
   private static final int MAX_RACES = 20;
 
-  /** Without repairs. */
+  /** Names the files of a copy that gets no repairs from other copies. */
   public VolumeFiles(Path image) {
     this(image, OtherCopies.NONE, Findings.NONE);
   }
@@ -108,7 +108,10 @@ public record VolumeFiles(Path image, OtherCopies others, Findings findings) {
     return toRead(FileStore.peek(image), key, observer);
   }
 
-  /** Like {@link #peek()}, but no replica can start meanwhile. */
+  /**
+   * Opens the image for reading as {@link #peek()} does, but so that no replica can start
+   * meanwhile.
+   */
   public CheckedImage openToRead() throws IOException {
     return toRead(FileStore.open(image, true), 0, CheckedImage.Observer.NONE);
   }
@@ -168,7 +171,7 @@ public record VolumeFiles(Path image, OtherCopies others, Findings findings) {
   }
 
   private Revision revision() throws IOException {
-    boolean replaced = Files.exists(lent()) && !isAsLent();
+    boolean replaced = Files.exists(lent()) && !isLentAndUnchanged();
     return replaced ? Revision.FRESH : ProgressFile.revision(progress());
   }
 
@@ -207,14 +210,14 @@ public record VolumeFiles(Path image, OtherCopies others, Findings findings) {
 
   /** The other programs are done with the image. */
   public void takeBack() throws IOException {
-    if (!isAsLent()) {
+    if (!isLentAndUnchanged()) {
       trust();
     }
     Files.deleteIfExists(lent());
   }
 
   /** Whether the image is lent, and no program has changed it since. */
-  public boolean isAsLent() throws IOException {
+  public boolean isLentAndUnchanged() throws IOException {
     return Files.exists(lent()) && new String(Files.readAllBytes(lent()), UTF_8).equals(identity());
   }
 

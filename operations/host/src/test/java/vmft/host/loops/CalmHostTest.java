@@ -49,8 +49,8 @@ class CalmHostTest {
         }
       };
 
-  private final Context context =
-      new Context(
+  private final LoopContext context =
+      new LoopContext(
           loop,
           fake(ClusterClient.class, (proxy, method, arguments) -> ask(method.getName(), arguments)),
           Decisions.REAL,

@@ -43,7 +43,7 @@ class DrainCommandTest {
     List<String> said = new ArrayList<>();
 
     new DrainCommand(
-            new Context(loop, cluster, Decisions.REAL, said::add),
+            new LoopContext(loop, cluster, Decisions.REAL, said::add),
             HostControllerTest.fake(DrainCommand.Host.class, method -> null))
         .run()
         .listen(done -> said.add("done"), e -> said.add(e.getMessage()));

@@ -36,8 +36,8 @@ class HostControllerTest {
         }
       };
 
-  private final Context context =
-      new Context(
+  private final LoopContext context =
+      new LoopContext(
           loop,
           fake(ClusterClient.class, method -> method.equals("self") ? "a" : newRead()),
           Decisions.REAL,

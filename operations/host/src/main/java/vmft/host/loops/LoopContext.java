@@ -12,7 +12,7 @@ import vmft.host.records.Records.Write;
  *
  * @param log receives lines for the operator
  */
-public record Context(
+public record LoopContext(
     EventLoop loop, ClusterClient cluster, Decisions decisions, Consumer<String> log) {
 
   Notes notes() {

@@ -8,7 +8,7 @@ import vmft.amd64.jit.memory.Fault;
  * Reads and writes I/O ports, and checks a program's permission (Intel SDM 1, "I/O Permission Bit
  * Map").
  */
-final class Ports {
+final class IoPorts {
   /**
    * The offset of the field in the task state segment that locates the bitmap of forbidden ports.
    */
@@ -17,7 +17,7 @@ final class Ports {
   private final Operands operands;
   private final Amd64Bus bus;
 
-  Ports(Operands operands, Amd64Bus bus) {
+  IoPorts(Operands operands, Amd64Bus bus) {
     this.operands = operands;
     this.bus = bus;
   }

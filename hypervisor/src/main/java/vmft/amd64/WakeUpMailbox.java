@@ -10,7 +10,7 @@ import vmft.device.StateWriter;
  * ACPI's multiprocessor wake-up mailbox, through which a guest starts further harts in 64-bit mode.
  * It is a device, so nothing has to poll it.
  */
-final class Mailbox implements Device {
+final class WakeUpMailbox implements Device {
   private static final int COMMAND = 0;
   private static final int HART = 4;
   private static final int ENTRY = 8;
@@ -25,7 +25,7 @@ final class Mailbox implements Device {
   private final ByteBuffer fields = ByteBuffer.allocate(16).order(ByteOrder.LITTLE_ENDIAN);
   private final Starter starter;
 
-  Mailbox(Starter starter) {
+  WakeUpMailbox(Starter starter) {
     this.starter = starter;
   }
 
