@@ -6,11 +6,11 @@ import java.util.OptionalLong;
 public interface Hart {
   /** A privilege mode. */
   enum Mode {
-    /** For applications. */
+    /** The mode of applications. */
     USER,
-    /** For kernels. */
+    /** The mode of kernels. */
     SUPERVISOR,
-    /** For firmware and bare-metal programs. */
+    /** The mode of firmware and bare-metal programs. */
     MACHINE
   }
 

@@ -21,7 +21,10 @@ public interface Device {
    */
   long read(int offset, int size);
 
-  /** As {@link #read}, for a debugger: it changes nothing. Empty where that is impossible. */
+  /**
+   * Reads a register for a debugger, without changing anything. Returns empty where that is
+   * impossible.
+   */
   default OptionalLong peek(int offset, int size) {
     return OptionalLong.empty();
   }

@@ -166,7 +166,10 @@ public final class Uart implements Device, Device.ConsoleInput {
     return status;
   }
 
-  /** In loopback mode, the modem control outputs DTR, RTS, OUT1 and OUT2 appear as inputs. */
+  /**
+   * Returns the modem status. In loopback mode, the modem control outputs DTR, RTS, OUT1 and OUT2
+   * appear as inputs.
+   */
   private int readModemStatus() {
     if ((modemControl & LOOPBACK) == 0) {
       return MODEM_CARRIER_READY_CLEAR;

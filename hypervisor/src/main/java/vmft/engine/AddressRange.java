@@ -9,7 +9,7 @@ package vmft.engine;
 public record AddressRange(long base, long length) {
   public static final AddressRange EMPTY = new AddressRange(0, 0);
 
-  /** Exclusive. */
+  /** Returns the first address after the range. */
   public long end() {
     return base + length;
   }

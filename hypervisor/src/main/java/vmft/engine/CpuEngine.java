@@ -52,8 +52,8 @@ public interface CpuEngine<S extends CpuState> extends AutoCloseable {
   StopReason run(long limit);
 
   /**
-   * As {@link #run}, but stops at {@code end} at the latest, which may be none of the possible
-   * points. The guest notices nothing as long as all replicas do the same.
+   * Runs as {@link #run} does, but stops at {@code end} at the latest, even if that is no possible
+   * point. The guest notices nothing as long as all replicas do the same.
    *
    * @param limit at most {@code end}
    */
@@ -121,8 +121,8 @@ public interface CpuEngine<S extends CpuState> extends AutoCloseable {
   S exportState();
 
   /**
-   * As {@link #importState}, but keeps the code that is generated for unchanged memory. The guest
-   * could see that in accessed bits, so this is for copies of a machine only.
+   * Loads a state as {@link #importState} does, but keeps the code that is generated for unchanged
+   * memory. The guest could see that in accessed bits, so this is for copies of a machine only.
    */
   default void returnTo(S state) {
     importState(state);

@@ -6,7 +6,7 @@ import vmft.api.Hart;
 
 /** The architectural state of a stopped hart, as code that knows no architecture needs it. */
 public interface CpuState {
-  /** In place of a physical address. */
+  /** The result of a translation for an address that has no physical one. */
   long UNMAPPED = -1;
 
   /** A century of instructions. Engines calculate with counts beyond the present one. */
@@ -24,7 +24,7 @@ public interface CpuState {
    */
   long physical(long address, GuestMemory memory);
 
-  /** As the library shows it. */
+  /** Returns this state as the library shows it. */
   Hart asHart(int number);
 
   /** The state as snapshots and edits hold it. The board reads it. */

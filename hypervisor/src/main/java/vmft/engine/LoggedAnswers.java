@@ -18,7 +18,10 @@ public final class LoggedAnswers {
   /** What the guest has added to the ticks by setting its clock. */
   public static final int TIME_OFFSET = 16;
 
-  /** In an entry: the count for a reading of the clock, and negative for anything else. */
+  /**
+   * The offset of an entry's key. The key is the count for a reading of the clock, and negative for
+   * anything else.
+   */
   public static final int KEY = 0;
 
   public static final int VALUE = 8;

@@ -16,7 +16,7 @@ public enum StopReason {
   DIVERGED,
   /** The guest has called firmware that its board stands in for. The call has retired. */
   FIRMWARE_CALL,
-  /** The same for a call of semihosting. */
+  /** The guest has called the host by semihosting. The call has retired. */
   HOST_CALL,
   /**
    * One of the {@link DebugStops} applies. The hart may stand where it cannot stop otherwise, so

@@ -39,7 +39,7 @@ public record GuestFiles(
 
   public static final String LOWEST_ENTRY = "lowest";
 
-  /** In texts, digests and {@code guest.properties}. */
+  /** The name of the container disk in texts, digests and {@code guest.properties}. */
   public static final String CONTAINER_DISK = "container-disk";
 
   public static final long MAX_CONTAINER_DISK_BYTES = 32L << 30;

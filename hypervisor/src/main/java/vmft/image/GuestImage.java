@@ -47,7 +47,7 @@ public record GuestImage(
    * @param memoryBytes total size; the rest after {@code data} is zero
    */
   public record Segment(long address, ByteBuffer data, long memoryBytes) {
-    /** Exclusive. */
+    /** Returns the first address after the segment. */
     public long end() {
       return address + memoryBytes;
     }
@@ -55,7 +55,7 @@ public record GuestImage(
 
   /** What a board needs to start the guest, beyond its entry. Each architecture has its own. */
   public interface Start {
-    /** For a guest that needs nothing. */
+    /** The start of a guest that needs no preparation. */
     Start PLAIN = new Start() {};
   }
 
@@ -89,8 +89,8 @@ public record GuestImage(
   }
 
   /**
-   * For a large file. One that cannot change is mapped instead of read, because a machine that is
-   * restored needs it only if its guest reboots.
+   * Returns the content of a large file. A file that cannot change is mapped instead of read,
+   * because a machine that is restored needs it only if its guest reboots.
    */
   public static Content content(Path path, AddressRange ram) throws BadImageException {
     return read(

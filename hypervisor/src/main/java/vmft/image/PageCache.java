@@ -20,7 +20,7 @@ import vmft.device.disk.DiskImage.Extent;
  * afterwards does not wait for the storage.
  */
 class PageCache implements AutoCloseable {
-  /** Short enough for a replica that has heartbeats to send. */
+  /** The longest wait for a load. It is short enough for a replica that has heartbeats to send. */
   private static final long PATIENCE_MILLIS = 10;
 
   private final FileChannel file;

@@ -38,7 +38,10 @@ public final class Builder extends Setup<MachineBuilder> implements MachineBuild
     this(Engine.DEFAULT.factory(), Engine.DEFAULT.cpu());
   }
 
-  /** Only the JIT engine has virtual time: other engines need {@link #realTime}. */
+  /**
+   * Creates a builder for these engines. Only the JIT engine has virtual time, so other engines
+   * need {@link #realTime}.
+   */
   public Builder(Board.Factory engines, MachineConfig.Cpu cpu) {
     super(engines);
     this.cpu = cpu;

@@ -5,7 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 /** The end of what a guest has printed. */
 final class Console {
-  /** Far more than a boot prints. A guest can print without end. */
+  /**
+   * The most bytes that are kept, because a guest can print without end. That is far more than a
+   * boot prints.
+   */
   private static final int KEPT_BYTES = 4 << 20;
 
   private static final int SHOWN_BYTES = 1000;
@@ -61,7 +64,10 @@ final class Console {
     return text(0, end());
   }
 
-  /** For the end of a message, without characters that would control a terminal. */
+  /**
+   * Returns the guest's last output for the end of a message, without characters that would control
+   * a terminal.
+   */
   String lastLines() {
     String last = text(end() - SHOWN_BYTES, end()).replaceAll("[\\p{Cc}&&[^\\n\\t]]", "");
     return last.isEmpty() ? "It has printed nothing." : "Its last output:\n" + last.stripTrailing();

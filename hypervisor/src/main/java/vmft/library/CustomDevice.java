@@ -35,7 +35,10 @@ final class CustomDevice implements vmft.device.Device {
   private final GuestMemory memory;
   private final Memory.Writable ram = new Ram.ForDevice(this::memoryWhileWorking);
 
-  /** Null until the guest first accesses the device, or the machine saves or restores it. */
+  /**
+   * The device's state at power-on. It is null until the guest first accesses the device, or the
+   * machine saves or restores it.
+   */
   private byte[] powerOnState;
 
   private boolean high;
@@ -43,7 +46,10 @@ final class CustomDevice implements vmft.device.Device {
   /** The thread that is in {@link Device#work}, or null. No other may access memory. */
   private volatile Thread worker;
 
-  /** Only accesses set this. The machine also stops where the guest has no say. */
+  /**
+   * Whether the device has work. Only the guest's accesses set this, because the machine also stops
+   * where the guest has no say.
+   */
   private boolean hasWork;
 
   /** Thrown at the next stop, because an engine cannot abandon an instruction. */

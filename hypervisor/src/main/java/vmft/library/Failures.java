@@ -54,7 +54,10 @@ public final class Failures {
     }
   }
 
-  /** For commands that use the library: the failure as they report it without the library. */
+  /**
+   * Converts the library's exception to the failure that a command would report without the
+   * library.
+   */
   public static RuntimeException forCommands(MachineException e) {
     if (e.getCause() instanceof EngineUnavailableException unavailable) {
       return unavailable;

@@ -34,7 +34,7 @@ import vmft.store.SnapshotFile;
 
 /** A machine that takes its input from a Java program. */
 public final class LiveMachine extends View implements VirtualMachine {
-  /** As many as may wait for the guest. */
+  /** The most frames that are kept. As many may wait for the guest. */
   private static final int MAX_FRAMES = 4096;
 
   /** A century. Guests turn a timer off with a later time, and sums must not overflow. */
@@ -65,7 +65,7 @@ public final class LiveMachine extends View implements VirtualMachine {
 
   private final Reservation traceFiles;
 
-  /** Null unless the machine records. */
+  /** The trace, or null unless the machine records. */
   private TraceFile trace;
 
   /** What has left the machine in the middle of a turn, or null. */

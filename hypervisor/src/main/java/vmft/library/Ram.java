@@ -49,7 +49,7 @@ class Ram implements Memory {
     return memory.get().getLong(address);
   }
 
-  /** For a device. */
+  /** The guest's memory as a device sees it, which may also write. */
   static final class ForDevice extends Ram implements Writable {
     ForDevice(Supplier<GuestMemory> memory) {
       super(memory);

@@ -23,7 +23,10 @@ import vmft.trace.TraceReader;
  * @param <B> the interface of the subclass; the public methods here implement it
  */
 abstract class Setup<B> {
-  /** Short runs get a digest every 250 instructions. Those with memory take about 1 % of a run. */
+  /**
+   * The schedule of digests. Short runs get one every 250 instructions. Those with memory take
+   * about 1 % of a run.
+   */
   private static final DigestSchedule DIGESTS =
       DigestSchedule.growingFrom(250).withFullEach(16).withFullDistance(250_000_000);
 
@@ -84,7 +87,7 @@ abstract class Setup<B> {
     return devices.stream().map(CustomDevice.Added::name).toList();
   }
 
-  /** For the one machine that gets them. */
+  /** Returns the devices, and marks them as used, because only one machine may get them. */
   List<PlatformBus.Plug> takeDevices() {
     UsedDevices.take(devices);
     return List.copyOf(devices);

@@ -81,7 +81,7 @@ public enum Architecture {
     return boardPrefix + version;
   }
 
-  /** As Docker and Debian call it. */
+  /** Returns the architecture's name, as Docker and Debian spell it. */
   @Override
   public String toString() {
     return Words.of(this);

@@ -19,7 +19,7 @@ public record CardName(String text) {
   private static final int DEVICES = 32;
   private static final int USUAL_DEVICE = 3;
 
-  /** That of QEMU's PC. */
+  /** The name that the card has in QEMU's PC. */
   public static final CardName USUAL = new CardName("ens3");
 
   /**

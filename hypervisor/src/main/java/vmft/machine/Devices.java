@@ -64,10 +64,10 @@ public final class Devices {
   private final Consumer<Note> notes;
   private final Map<Place, Device> devices = byPlace();
 
-  /** The same devices, for the search at each stop. */
+  /** All devices in an array, for the search at each stop. */
   private Device[] all = {};
 
-  /** Those of the devices that can postpone work. */
+  /** The devices that can postpone work. */
   private final List<VirtioDevice> virtio = new ArrayList<>();
 
   /** Content of the image disk; null without one. */

@@ -72,7 +72,7 @@ public final class Harts<S extends CpuState> {
     endsRunsWithTurns = true;
   }
 
-  /** As {@link CpuEngine#run}. Several harts may have their turns meanwhile. */
+  /** Runs the harts as {@link CpuEngine#run} does. Several harts may have their turns meanwhile. */
   StopReason run(long limit) {
     StopReason reason = runCurrent(limit);
     while (reason == StopReason.LIMIT
@@ -85,7 +85,7 @@ public final class Harts<S extends CpuState> {
     return reason;
   }
 
-  /** As {@link CpuEngine#runExactly}, within the present turn. */
+  /** Runs the present hart as {@link CpuEngine#runExactly} does, within its turn. */
   StopReason runExactly(long limit, long end) {
     long start = engine.count();
     return ended(engine.runExactly(limit, end), start);
@@ -140,7 +140,10 @@ public final class Harts<S extends CpuState> {
     }
   }
 
-  /** If none is ready, one that waits: a device may still have work that it waits for. */
+  /**
+   * Returns the next hart that is ready. If none is, it returns one that waits, because a device
+   * may still have work that it waits for.
+   */
   private int next() {
     int waiting = current;
     for (int i = 1; i <= harts.length; i++) {
@@ -203,7 +206,7 @@ public final class Harts<S extends CpuState> {
     engine.select(current);
   }
 
-  // For the board
+  // The board calls the following methods.
 
   /** Lets the present hart wait for an interrupt. */
   public void suspend() {

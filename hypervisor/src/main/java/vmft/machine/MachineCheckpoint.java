@@ -38,14 +38,19 @@ public record MachineCheckpoint(
     return own * MemorySnapshot.PAGE_BYTES + (long) pages.length * REFERENCE_BYTES;
   }
 
-  /** The same state, if the checkpoint before this one is dropped. */
+  /**
+   * Returns this checkpoint as it is once the one before it has been dropped: it inherits that
+   * one's changed pages.
+   */
   public MachineCheckpoint without(MachineCheckpoint previous) {
     BitSet both = (BitSet) previous.changed.clone();
     both.or(changed);
     return new MachineCheckpoint(count, outputs, registers, pages, both, blocks, disk);
   }
 
-  /** The same state, for a log that begins here, behind the outputs at this count. */
+  /**
+   * Returns this checkpoint as the start of a log, which begins after the outputs at this count.
+   */
   public MachineCheckpoint asStart() {
     return new MachineCheckpoint(count, 0, registers, pages, changed, blocks, disk);
   }

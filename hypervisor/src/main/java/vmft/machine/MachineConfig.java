@@ -44,9 +44,11 @@ public record MachineConfig(
   public enum Cpu {
     /** What all engines have, so that a guest runs alike on each of them. */
     RV64GC,
-    /** With bit manipulation, Sstc and more. */
+    /** The instruction set with bit manipulation, Sstc and more. */
     FULL,
-    /** Also with AES and carry-less multiplication. Not every release of this board has it. */
+    /**
+     * {@link #FULL} plus AES and carry-less multiplication. Not every release of this board has it.
+     */
     CRYPTO,
     /** The only one of amd64 machines. */
     X86_64_V3;
@@ -213,7 +215,7 @@ public record MachineConfig(
     return copy.toConfig();
   }
 
-  /** The same settings as variables. */
+  /** A mutable copy of the settings. */
   private final class Copy {
     int memoryMiB = memoryMiB();
     MacAddress mac = mac();

@@ -20,7 +20,7 @@ public final class PageChecksums {
 
   private final GuestMemory memory;
 
-  /** 0 for a page of zeros. */
+  /** The checksum of each page, which is 0 for a page of zeros. */
   private final int[] checksums;
 
   /** Sum over all pages that are not zero. */

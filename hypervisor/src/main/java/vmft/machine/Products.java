@@ -10,8 +10,8 @@ import vmft.replay.Output;
 /** Collects the outputs of a machine, and its notes for the operator, until they are taken. */
 final class Products {
   /**
-   * Enough to develop a driver. A guest can break its devices any number of times. Notes of dropped
-   * frames limit themselves.
+   * The most notes about broken devices, which a guest can cause any number of times. They are
+   * enough to develop a driver. Notes of dropped frames limit themselves.
    */
   private static final int MAX_NOTES = 100;
 

@@ -19,10 +19,12 @@ final class Restorer implements SnapshotReader.Target {
   private final Devices devices;
   private final Consumer<ByteBuffer> registers;
 
-  /** Of parts that have been restored, for later ones. Guarded by this object. */
+  /**
+   * The buffers of parts that have been restored, which later parts reuse. Guarded by this object.
+   */
   private final Deque<byte[]> spareData = new ArrayDeque<>();
 
-  /** Null between two snapshots. */
+  /** The reader of the present snapshot, or null between two. */
   private SnapshotReader reader;
 
   /**
@@ -34,7 +36,7 @@ final class Restorer implements SnapshotReader.Target {
     this.registers = registers;
   }
 
-  /** For any thread. */
+  /** Decodes one part. Any thread may call this. */
   DecodedPart decode(byte[] part) throws MalformedDataException {
     return DecodedPart.of(part, takeSpare());
   }

@@ -26,7 +26,7 @@ public record VirtioSlots(List<Kind> devices, boolean legacy, Optional<CardName>
   public static final VirtioSlots DEFAULT =
       new VirtioSlots(List.of(Kind.DISK, Kind.NET, Kind.RNG, Kind.CONSOLE), false);
 
-  /** For guests that report their free memory. */
+  /** The default slots plus a balloon, for guests that report their free memory. */
   public static final VirtioSlots WITH_BALLOON = parse(DEFAULT.text() + ",balloon");
 
   private static final String LEGACY = "legacy";
@@ -67,7 +67,7 @@ public record VirtioSlots(List<Kind> devices, boolean legacy, Optional<CardName>
     this(devices, legacy, Optional.empty());
   }
 
-  /** The same devices on a PCI bus. */
+  /** Returns these devices on a PCI bus. */
   public VirtioSlots onPci(CardName card) {
     return new VirtioSlots(devices, legacy, Optional.of(card));
   }
@@ -85,7 +85,7 @@ public record VirtioSlots(List<Kind> devices, boolean legacy, Optional<CardName>
         .toList();
   }
 
-  /** The same, and then slots for so many more disks. */
+  /** Returns these slots, followed by this many more for disks. */
   public VirtioSlots withMoreDisks(int number) {
     return new VirtioSlots(
         Stream.concat(devices.stream(), Collections.nCopies(number, Kind.DISK).stream()).toList(),
@@ -110,7 +110,7 @@ public record VirtioSlots(List<Kind> devices, boolean legacy, Optional<CardName>
     return new VirtioSlots(devices, legacy, pci);
   }
 
-  /** As on the command line: {@code disk,net,rng,console}. */
+  /** Returns the slots as the command line takes them: {@code disk,net,rng,console}. */
   public String text() {
     List<String> words = new ArrayList<>(devices.stream().map(Words::of).toList());
     if (legacy) {

@@ -58,7 +58,7 @@ public final class OtherRelease extends RuntimeException {
     return header.vmftVersion().replaceFirst("\\.modified$", "");
   }
 
-  /** With seven digits of the commit, as git prints it. */
+  /** Shortens a release's commit to seven digits, as git prints it. */
   public static String shortened(String release) {
     return release.substring(0, release.length() - 33);
   }

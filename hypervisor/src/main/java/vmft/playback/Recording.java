@@ -23,14 +23,14 @@ public interface Recording {
   /** Marks of the kind {@link Mark.Kind#CLOCK}, in order. */
   @FunctionalInterface
   interface Clock {
-    /** Null after the last one. */
+    /** Returns the next mark, or null after the last one. */
     Mark next() throws IOException;
   }
 
   /** Reads the marks of guest time. Traces of releases up to 1.1 have none. */
   Clock clock();
 
-  /** The same, but may leave out marks before the last one that is early. */
+  /** Reads the marks of guest time, but may leave out those before the last one that is early. */
   default Clock clockFrom(Predicate<Mark> isEarly) throws IOException {
     return clock();
   }

@@ -6,8 +6,8 @@ import java.util.List;
 /** The points of a recording at which a replay can start. */
 public interface Starts {
   /**
-   * Their instruction counts, ascending. The recording begins at the first one, which may have a
-   * higher count than it says.
+   * Returns the instruction counts of the starts, ascending. The recording begins at the first one,
+   * which may have a higher count than it says.
    */
   List<Long> counts();
 

@@ -58,7 +58,7 @@ public final class TraceStarts implements Starts {
   }
 
   /**
-   * As {@link #replay(int)}, but ends where another replay would start.
+   * Starts a replay as {@link #replay(int)} does, but ends it where another replay would start.
    *
    * @param end number of that start; the number of starts for the end of the trace
    */

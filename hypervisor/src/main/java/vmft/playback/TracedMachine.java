@@ -116,7 +116,7 @@ public final class TracedMachine {
     return of(source, header, named, Caller.COMMAND);
   }
 
-  /** The same for a Java program. */
+  /** Finds the machine of a header for a Java program. */
   public static TracedMachine of(Path source, TraceHeader header, GuestFiles named, Caller caller) {
     if (!MachineConfig.isOfThisBoard(header.identity().configuration())) {
       throw new OtherRelease(source, header);
@@ -139,7 +139,7 @@ public final class TracedMachine {
     return create(engine.factory(), List.of());
   }
 
-  /** The same with the caller's devices. */
+  /** Creates a new machine with the caller's devices. */
   public Machine create(Board.Factory engines, List<PlatformBus.Plug> plugs) {
     Machine machine = new Machine(config, image, disk, plugs, engines);
     if (snapshot != null) {
@@ -269,7 +269,7 @@ public final class TracedMachine {
     return new Found(candidate, Guests.load(candidate, config));
   }
 
-  /** Empty if the files have become something that is no guest. */
+  /** Loads a candidate. Returns nothing if its files have become something that is no guest. */
   private Stream<Found> tryToLoad(GuestFiles candidate) {
     try {
       return Stream.of(load(candidate));

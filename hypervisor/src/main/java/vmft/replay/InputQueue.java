@@ -33,7 +33,10 @@ public final class InputQueue {
 
   static final int MAX_FRAMES = 4096;
 
-  /** More than a person pastes. More bytes are refused. */
+  /**
+   * The most console input that may wait, which is more than a person pastes. Further bytes are
+   * refused.
+   */
   public static final int MAX_CONSOLE_BYTES = 64 * 1024;
 
   static final int MAX_COMMANDS = 16;
@@ -61,7 +64,7 @@ public final class InputQueue {
   private final FrameDrops drops;
   private final BiFunction<Queue<byte[]>, Integer, LargeFrame> join;
 
-  /** For a machine without an operator. */
+  /** Creates a queue that discards its notes, for a machine without an operator. */
   public InputQueue() {
     this(note -> {});
   }
@@ -165,7 +168,10 @@ public final class InputQueue {
     return taken.map(large -> new FrameReceived(count, large.frame(), large.segmentBytes()));
   }
 
-  /** Once it is in the log, a frame that the card refuses would end both replicas. */
+  /**
+   * Asserts that the card will accept a joined frame. Once it is in the log, a frame that the card
+   * refuses would end both replicas.
+   */
   private static LargeFrame checked(LargeFrame taken, int room) {
     Invariants.check(
         taken.segmentBytes() == 0

@@ -40,7 +40,8 @@ public final class Recorder implements EventSource {
   private static final long MAX_LAG_NANOS = 20_000_000;
 
   /**
-   * It may be further ahead, so that a takeover does not set it back if the hosts differ a little.
+   * The most by which the guest's wall clock may be ahead, so that a takeover does not set it back
+   * if the hosts differ a little.
    */
   private static final long MAX_LEAD_NANOS = 1_000_000_000;
 

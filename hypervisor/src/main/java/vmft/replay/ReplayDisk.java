@@ -7,7 +7,7 @@ import vmft.log.LogEntry.DiskDone;
  * what is missing.
  */
 public interface ReplayDisk {
-  /** For machines whose log contains all disk data. */
+  /** The disk of machines whose log contains all disk data. */
   ReplayDisk NONE =
       new ReplayDisk() {
         @Override

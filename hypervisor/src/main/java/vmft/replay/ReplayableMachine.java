@@ -181,7 +181,7 @@ public interface ReplayableMachine {
   }
 
   /**
-   * The same for a machine that has {@linkplain #restore restored} an earlier snapshot.
+   * Captures the state for a machine that has {@linkplain #restore restored} an earlier snapshot.
    *
    * @param since number of that snapshot: what has not changed since may be left out
    */
@@ -190,8 +190,8 @@ public interface ReplayableMachine {
   }
 
   /**
-   * The same without a checkpoint, so that the guest keeps its generated code. The restored machine
-   * can continue, but cannot follow the log of this one.
+   * Captures the state without a checkpoint, so that the guest keeps its generated code. The
+   * restored machine can continue, but cannot follow the log of this one.
    */
   default MachineSnapshot snapshotForUpgrade(int since) {
     return snapshot(since);

@@ -65,7 +65,7 @@ public final class RunLoop {
   }
 
   /**
-   * The same for a caller that acts around each run, which a turn of an idle guest is spared.
+   * Takes a turn for a caller that acts around each run. The turn of an idle guest has no run.
    *
    * @param runner calls {@link ReplayableMachine#run} with its argument
    */

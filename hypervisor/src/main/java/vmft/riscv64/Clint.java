@@ -227,7 +227,10 @@ public final class Clint implements Device {
     setDefaults();
   }
 
-  /** As {@code mtime} has reached 0, {@code mtimecmp} interrupts until the guest sets it. */
+  /**
+   * Sets the registers to their reset values. {@code mtimecmp} is then 0, so it interrupts until
+   * the guest sets it.
+   */
   private void setDefaults() {
     for (Local hart : harts) {
       hart.softwareInterrupt = false;

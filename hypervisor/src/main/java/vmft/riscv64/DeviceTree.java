@@ -130,7 +130,9 @@ final class DeviceTree {
         });
   }
 
-  /** As one string, and as the list that newer kernels read. */
+  /**
+   * Describes the instruction set twice: as one string, and as the list that newer kernels read.
+   */
   private void instructionSet() {
     List<String> parts = List.of(isa.split("_"));
     List<String> extensions = new ArrayList<>(List.of(parts.get(0).split("")));

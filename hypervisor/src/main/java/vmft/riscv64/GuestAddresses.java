@@ -21,7 +21,10 @@ public final class GuestAddresses {
     return physical(address, satp(hart), memory);
   }
 
-  /** The same for a hart as the library shows it. */
+  /**
+   * Returns the physical address of a byte for a hart as the library shows it, or 0 if it has none
+   * within RAM.
+   */
   public static long physical(long address, Hart hart, GuestMemory memory) {
     return physical(
         address, hart.mode() == Hart.Mode.MACHINE ? 0 : hart.csr(SATP).orElse(0), memory);
@@ -41,8 +44,8 @@ public final class GuestAddresses {
   }
 
   /**
-   * As {@link #physical}, but also outside RAM; {@link CpuState#UNMAPPED} if the page table has
-   * none.
+   * Returns the physical address of a byte, even outside RAM, or {@link CpuState#UNMAPPED} if the
+   * page table has none.
    */
   public static long mapped(long address, long satp, GuestMemory memory) {
     int levels = satp >>> 60 == 0 ? 0 : (int) (satp >>> 60) - 5;

@@ -22,7 +22,10 @@ public enum MemoryMap implements Place {
   VIRTIO_5(0x1000_6000, 0x1000, 6),
   VIRTIO_6(0x1000_7000, 0x1000, 7),
   VIRTIO_7(0x1000_8000, 0x1000, 8),
-  /** Only in machines with {@linkplain MachineConfig#devices devices of a Java program}. */
+  /**
+   * The bus for {@linkplain MachineConfig#devices devices of a Java program}. Only machines with
+   * such devices have it.
+   */
   PLATFORM_BUS(0x0400_0000, PlatformBus.MAX_DEVICES * PlatformBus.WINDOW_BYTES, 0);
 
   public static final long RAM_BASE = Architecture.RISCV64.ramBase();

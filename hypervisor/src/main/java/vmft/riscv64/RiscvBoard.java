@@ -31,13 +31,13 @@ public final class RiscvBoard implements Board<HartState>, RiscvBus {
   private final boolean hasPlatformBus;
   private final GuestLoader loader;
 
-  /** By hart: levels of the interrupt lines, as the engine has them. */
+  /** The levels of each hart's interrupt lines, as the engine has them. */
   private final int[] lines;
 
-  /** Null if the guest brings its own software for machine mode. */
+  /** The built-in firmware, or null if the guest brings its own software for machine mode. */
   private final SbiFirmware firmware;
 
-  /** Null unless the guest may call the host. */
+  /** The handler of semihosting, or null unless the guest may call the host. */
   private final Semihosting semihosting;
 
   RiscvBoard(Parts parts, RiscvEngine.Factory engines) {

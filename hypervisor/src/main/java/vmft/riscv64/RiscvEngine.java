@@ -92,7 +92,7 @@ public interface RiscvEngine extends CpuEngine<HartState> {
    */
   void stopAtFirmwareCalls();
 
-  /** From now on a call of semihosting stops the run with {@link StopReason#HOST_CALL}. */
+  /** Makes each later call of semihosting stop the run with {@link StopReason#HOST_CALL}. */
   default void stopAtHostCalls() {
     throw new EngineUnavailableException(
         "engine " + identity() + ": has no semihosting; use --engine jit");

@@ -45,10 +45,13 @@ final class Semihosting {
 
   private static final int LAST_HANDLE = 2;
 
-  /** Its clocks count instructions, as if each took a nanosecond. */
+  /** The rate of the semihosting clocks. They count instructions, as if each took a nanosecond. */
   private static final long TICKS_PER_SECOND = 1_000_000_000;
 
-  /** Of one call; the guest learns how many bytes of a longer write are left. */
+  /**
+   * The most bytes that one call transfers. The guest learns how many bytes of a longer write are
+   * left.
+   */
   private static final int MAX_BYTES = 64 << 10;
 
   private static final int A0 = 10;

@@ -22,7 +22,10 @@ import vmft.riscv64.unicorn.UnicornEngine;
 public enum Engine {
   UNICORN,
   JIT,
-  /** The same machine as {@link #JIT} on any processor, and much slower. */
+  /**
+   * The interpreter, which runs the same machine as {@link #JIT} much more slowly. For riscv64, it
+   * needs no particular processor.
+   */
   INTERPRETER;
 
   /** The fastest one here. It has all instructions, and can stop for a debugger. */
@@ -87,7 +90,7 @@ public enum Engine {
     };
   }
 
-  /** As {@link #factory}, for engines that do not use the host's MMU. */
+  /** Returns a {@link #factory} for engines that do not use the host's MMU. */
   public Board.Factory factoryWithoutWindows() {
     return this == JIT
         ? factory(JitEngine::withoutWindows, Amd64Engine.Tuning.USUAL.withoutWindows())
@@ -101,7 +104,7 @@ public enum Engine {
     return this == UNICORN ? MachineConfig.Cpu.RV64GC : MachineConfig.Cpu.FULL;
   }
 
-  /** The same for a guest of an architecture. */
+  /** Returns the default instruction set for a guest of an architecture. */
   public MachineConfig.Cpu cpu(Architecture architecture) {
     return architecture == Architecture.AMD64 ? MachineConfig.Cpu.X86_64_V3 : cpu();
   }

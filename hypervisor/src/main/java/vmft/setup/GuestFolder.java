@@ -37,7 +37,9 @@ public record GuestFolder(GuestFiles files, String append, Integer memoryMiB) {
           "disk",
           GuestFiles.CONTAINER_DISK);
 
-  /** Shorter ones resemble too many others. */
+  /**
+   * The length of the shortest name that counts as mistyped. Shorter ones resemble too many others.
+   */
   private static final int SHORTEST_MISTAKE = 5;
 
   public static boolean isOne(Path path) {

@@ -54,12 +54,14 @@ public final class Guests {
     return architecture == Architecture.RISCV64 ? guest : guest + "-" + architecture;
   }
 
-  /** Like {@link #resolve}, but refuses a guest that does not exist. */
+  /** Resolves a guest's name as {@link #resolve} does, but refuses a guest that does not exist. */
   public static Path existing(String guest) {
     return existing(guest, Architecture.RISCV64);
   }
 
-  /** The same, with advice for this architecture. */
+  /**
+   * Resolves a guest's name, and refuses one that does not exist with advice for this architecture.
+   */
   public static Path existing(String guest, Architecture wanted) {
     Path path = resolve(guest);
     if (Files.exists(path)) {

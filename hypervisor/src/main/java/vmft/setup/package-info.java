@@ -1,2 +1,2 @@
-/** From names and files to the parts of a machine: guests and CPU engines. */
+/** Turns names and files into the parts of a machine: guests and CPU engines. */
 package vmft.setup;

@@ -81,7 +81,7 @@ public final class SnapshotReader {
     return accept(DecodedPart.of(bytes, null));
   }
 
-  /** The same for a part that has been decoded. */
+  /** Takes the next part, which has been decoded. Returns whether it was the last. */
   public boolean accept(DecodedPart part) throws MalformedDataException {
     if (part.kind().compareTo(lastKind) < 0 || lastKind == Kind.END) {
       throw new MalformedDataException("part " + part.kind() + " after " + lastKind);

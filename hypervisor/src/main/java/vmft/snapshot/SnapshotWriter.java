@@ -23,7 +23,10 @@ public final class SnapshotWriter implements MachineSnapshot {
 
   static final int MAX_DATA_BYTES = MAX_BLOCKS * BLOCK_BYTES;
 
-  /** Much faster than most networks and disks. Higher levels gain little on memory. */
+  /**
+   * The level of zstd. It is much faster than most networks and disks, and higher levels gain
+   * little on memory.
+   */
   private static final int COMPRESSION_LEVEL = 1;
 
   private static final byte[] ZERO = new byte[BLOCK_BYTES];

@@ -70,7 +70,7 @@ public record Catalog(
     }
   }
 
-  /** With leading zeros, so that names sort by number. */
+  /** Returns the start of a file's name. The number has leading zeros, so that names sort by it. */
   private static String prefix(long number, long position) {
     return Long.toString(10_000_000_000L + number).substring(1) + "-" + position + "-";
   }

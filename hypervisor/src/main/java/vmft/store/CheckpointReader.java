@@ -58,7 +58,7 @@ public final class CheckpointReader implements AutoCloseable {
     return header;
   }
 
-  /** Over all calls. */
+  /** Returns the number of parts that all calls together have read. */
   long partsRead() {
     return partsRead.get();
   }

@@ -7,7 +7,7 @@ package vmft.store;
 record CheckpointSize(long bytes, long parts) {
   static final CheckpointSize NONE = new CheckpointSize(0, 0);
 
-  /** About as much data as a part has before it is compressed. */
+  /** The typical amount of data in a part before it is compressed. */
   private static final long PART_BYTES = 512 << 10;
 
   CheckpointSize plus(CheckpointSize other) {

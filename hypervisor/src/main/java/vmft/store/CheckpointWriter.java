@@ -35,7 +35,7 @@ final class CheckpointWriter {
   private final Store store;
   private final Store.Parts parts;
 
-  // Of the replica's thread
+  // These fields belong to the replica's thread.
   private long lastNumber;
   private int lastSnapshot;
 
@@ -169,7 +169,7 @@ final class CheckpointWriter {
     store.onProgress();
   }
 
-  /** For a store that has failed. */
+  /** Discards a checkpoint that has been taken, because the store has failed. */
   void drop(Taken taken) {
     taken.state.close();
     taken.inFull.ifPresent(it -> it.state.close());

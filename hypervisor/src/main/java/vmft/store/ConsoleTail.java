@@ -24,7 +24,7 @@ public record ConsoleTail(long written, byte[] last) {
     }
   }
 
-  /** The same console after these outputs, of any kind. */
+  /** Returns the tail after these outputs. Those of other kinds are ignored. */
   public ConsoleTail after(Iterable<Output> outputs) {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     all.writeBytes(last);
@@ -36,12 +36,12 @@ public record ConsoleTail(long written, byte[] last) {
     return new ConsoleTail(written + all.size() - last.length, all.toByteArray());
   }
 
-  /** At most so many of the last bytes. */
+  /** Returns the last bytes, at most this many. */
   public byte[] newest(int bytes) {
     return Arrays.copyOfRange(last, Math.max(0, last.length - bytes), last.length);
   }
 
-  /** As much as a store keeps. */
+  /** Returns this tail, cut to as much as a store keeps. */
   ConsoleTail shortened() {
     return new ConsoleTail(written, newest(STORED_BYTES));
   }

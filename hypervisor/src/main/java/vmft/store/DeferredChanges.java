@@ -38,7 +38,7 @@ final class DeferredChanges implements AutoCloseable {
   private final NavigableMap<Long, Piece> pieces = new TreeMap<>();
   private long heapLeft;
 
-  /** Null while the heap has sufficed. */
+  /** The file for further changes, or null while the heap has sufficed. */
   private StoreFiles.Output file;
 
   private long fileBytes;
@@ -86,7 +86,7 @@ final class DeferredChanges implements AutoCloseable {
     }
   }
 
-  /** In the guest's order. */
+  /** Applies the changes to a volume, in the order in which the guest made them. */
   void applyTo(StoredVolume volume) {
     List<Piece> all = new ArrayList<>(pieces.values());
     all.sort(Comparator.comparingLong(Piece::number));

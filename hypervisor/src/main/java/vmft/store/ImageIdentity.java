@@ -20,7 +20,7 @@ public record ImageIdentity(String image, String snapshot) {
   }
 
   /**
-   * The same machine in its first term, started from another snapshot.
+   * Returns a machine's identity in its first term, started from another snapshot.
    *
    * @param snapshot its id; null for a machine that gets its state from another replica
    */

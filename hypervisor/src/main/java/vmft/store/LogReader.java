@@ -27,7 +27,10 @@ public final class LogReader implements AutoCloseable {
   private final List<SyncMark> marks;
   private final List<Buffered> files = new ArrayList<>();
 
-  /** By file: no record began here or later when it was opened, but one may be written since. */
+  /**
+   * The used length of each file when it was opened. No record began there or later, but one may
+   * have been written since.
+   */
   private final List<Long> used = new ArrayList<>();
 
   /** The part of a file that was read last. One for all files, because a log has thousands. */
@@ -97,7 +100,10 @@ public final class LogReader implements AutoCloseable {
     }
   }
 
-  /** It searches backwards, so all that lies before the result has been written. */
+  /**
+   * Returns the end of a file's data, before its trailing zeros. It searches backwards, so all that
+   * lies before the result has been written.
+   */
   private static long endOfData(StoreFiles.Input file) {
     for (long end = file.bytes(); end > 0; end -= ZEROS.length) {
       int length = (int) Math.min(ZEROS.length, end);
@@ -188,7 +194,7 @@ public final class LogReader implements AutoCloseable {
       }
     }
 
-    /** Only after {@link #next} has returned null. */
+    /** Returns where the log ends. It is valid only after {@link #next} has returned null. */
     LogWriter.End end() {
       return new LogWriter.End(names.get(file).number(), offset, position);
     }

@@ -9,10 +9,10 @@ final class LogWriter implements AutoCloseable {
   /** Old log is deleted file by file. */
   private static final long FILE_MILLIS = 60_000;
 
-  /** Between two {@link SyncMark}s. */
+  /** The interval between two {@link SyncMark}s. */
   private static final long MARK_MILLIS = 100;
 
-  /** At most so many zeros lie behind the end of a file. */
+  /** The most zeros that lie after the end of a file's records. */
   private static final int RESERVED_BYTES = 256 << 10;
 
   /** A sync of more gains too little from them, and everything would be written twice. */
@@ -31,7 +31,7 @@ final class LogWriter implements AutoCloseable {
 
   private final Store.Parts parts;
 
-  /** Null before the first record. */
+  /** The present file, or null before the first record. */
   private StoreFiles.Output file;
 
   private long number;
@@ -42,7 +42,7 @@ final class LogWriter implements AutoCloseable {
   private long position;
   private long createdMillis;
 
-  /** Null before the first. */
+  /** The last sync mark, or null before the first. */
   private SyncMark mark;
 
   private long markedMillis;

@@ -50,7 +50,10 @@ final class RecordCodec {
 
   private static final int CHECKED_FROM = 8;
 
-  /** More than a replica accepts between two of its turns. */
+  /**
+   * The size limit of a record's body, which is more than a replica accepts between two of its
+   * turns.
+   */
   private static final int MAX_BODY_BYTES = 128 << 20;
 
   /** A sync writes this much anyway. */

@@ -38,7 +38,7 @@ public record Recovery(Store store, Checkpoint at, ConsoleTail console, boolean 
     return of(parts, machine, RestoredChain.of(parts.files(), machine, () -> true));
   }
 
-  /** The same for a machine that has restored the newest checkpoint already. */
+  /** Recovers a machine that has restored the newest checkpoint already, by replaying the log. */
   public static Recovery of(Store.Parts parts, ReplayableMachine machine, RestoredChain restored) {
     Catalog catalog = Catalog.of(parts.files());
     CheckpointName last = restored.last();
@@ -65,8 +65,8 @@ public record Recovery(Store store, Checkpoint at, ConsoleTail console, boolean 
   }
 
   /**
-   * After a recovery has failed: deletes the checkpoints that cannot be restored, if an earlier one
-   * and the log can replace them.
+   * Deletes the checkpoints that cannot be restored, if an earlier one and the log can replace
+   * them. Call it after a recovery has failed.
    *
    * @return whether it has, so that another recovery is worth trying
    */

@@ -56,9 +56,12 @@ public final class Store {
   public enum Purpose {
     /** The log does not lead to it. Nothing can be recovered until it is durable. */
     ORIGIN,
-    /** It spares a recovery the log before it. */
+    /** The checkpoint spares a recovery the log before it. */
     SHORTCUT,
-    /** The same at the end of a recovery. It is never full, because clients are waiting. */
+    /**
+     * The checkpoint ends a recovery, and spares the next one the log before it. It is never full,
+     * because clients are waiting.
+     */
     RECOVERY
   }
 
@@ -66,13 +69,13 @@ public final class Store {
   private final CheckpointWriter checkpoints;
   private volatile Runnable listener = () -> {};
 
-  // Of the replica's thread
+  // These fields belong to the replica's thread.
   private final EntryEncoder uncut = new EntryEncoder();
   private final List<Taken> uncutCheckpoints = new ArrayList<>();
   private long end;
   private boolean tracksVolume;
 
-  // Of the log's worker
+  // These fields belong to the log's worker.
   private final LogWriter log;
   private final Optional<VolumePast> volumePast;
 
@@ -106,7 +109,8 @@ public final class Store {
   }
 
   /**
-   * The same for a machine that is about to start.
+   * Creates the store of a machine that is about to start, with its first checkpoint. It replaces
+   * whatever the folder has.
    *
    * @param machine stands at a checkpoint, and has a current volume
    */

@@ -45,7 +45,10 @@ public record TraceHeader(
     /** A machine that never had a backup. */
     UNPROTECTED,
     PRIMARY,
-    /** After a takeover the same file continues with what the backup recorded. */
+    /**
+     * The trace of a backup. After a takeover, the same file continues with what it has recorded
+     * itself.
+     */
     BACKUP
   }
 

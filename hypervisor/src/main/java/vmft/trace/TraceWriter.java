@@ -274,7 +274,7 @@ public final class TraceWriter implements MarkSink, AutoCloseable {
     }
   }
 
-  /** As {@link #close}, but without the end mark, so that readers know that the log broke off. */
+  /** Closes the file without the end mark, so that readers know that the log broke off. */
   public void closeUnfinished() {
     synchronized (this) {
       unfinished = true;

@@ -170,7 +170,10 @@ class PostponedWorkTest {
     assertThat(machine.waiting()).isTrue();
   }
 
-  /** Its storage stalls, it stops the guest anywhere, and a new machine continues a saved one. */
+  /**
+   * The host's storage stalls, the host stops the guest anywhere, and a new machine continues a
+   * saved one.
+   */
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
   void hostMakesNoDifference(long seed) throws Exception {

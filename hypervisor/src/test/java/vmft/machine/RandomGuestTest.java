@@ -50,7 +50,7 @@ class RandomGuestTest {
           .withConsole(MachineConfig.Console.VIRTIO)
           .withDisk(DISK.copyOnWrite().config());
 
-  /** Of loads, stores, calculations, jumps, traps and CSRs. */
+  /** The opcodes of loads, stores, calculations, jumps, traps and CSRs. */
   private static final int[] OPCODES = {
     3, 7, 15, 19, 27, 35, 39, 47, 51, 59, 83, 99, 103, 111, 115
   };
@@ -138,7 +138,7 @@ class RandomGuestTest {
             });
   }
 
-  /** Like {@link #machineSurvivesHostileState}, with code that really runs. */
+  /** Does what {@link #machineSurvivesHostileState} does, with code that really runs. */
   @Test
   void hartSurvivesHostileState() throws Exception {
     ByteBuffer code = ByteBuffer.allocate(1 << 16).order(ByteOrder.LITTLE_ENDIAN);

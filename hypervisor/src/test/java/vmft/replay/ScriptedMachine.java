@@ -92,7 +92,7 @@ public final class ScriptedMachine implements ReplayableMachine {
     return block(instructions, machine -> machine.off = true);
   }
 
-  /** It has a disk outside, used like this. */
+  /** Gives the machine a remote disk with this use. */
   public ScriptedMachine withDisk(RemoteDisk.Use use) {
     diskUse = use;
     return this;
@@ -125,7 +125,9 @@ public final class ScriptedMachine implements ReplayableMachine {
     outputs.add(new Output(count, OutputKind.CONSOLE, text.getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** Of a device register: bears the count of the block's start. */
+  /**
+   * Reads the clock through a device register, so the answer bears the count of the block's start.
+   */
   public void readClock() {
     if (liveTicks >= 0) {
       queue.addLast(new Answer(Answers.Kind.CLOCK, count, liveTicks));
@@ -325,7 +327,7 @@ public final class ScriptedMachine implements ReplayableMachine {
     return new StateDigest(applied.hashCode(), answers.hashCode());
   }
 
-  /** Without content, so no other machine can be restored from it. */
+  /** Returns a snapshot without content, from which no other machine can be restored. */
   @Override
   public MachineSnapshot snapshot(int since) {
     return new MachineSnapshot() {

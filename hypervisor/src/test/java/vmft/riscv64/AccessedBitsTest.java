@@ -40,7 +40,7 @@ class AccessedBitsTest extends EveryEngineTest {
    * @param table where their entries stand
    */
   record Pages(long virtual, int count, int shift, long table) {
-    /** More pages than the engine's TLB holds initially, each in its own slot. */
+    /** A range with more pages than the engine's TLB holds initially, each in its own slot. */
     static final Pages MANY = new Pages(Guest.RAM + 0x20_0000, 512, 12, LEVEL0);
 
     /** Pages that share a TLB slot with the code. */

@@ -66,7 +66,7 @@ class AnswersTest extends EveryEngineTest {
     }
   }
 
-  /** More reads than the queues hold, without a jump between them. */
+  /** The guest makes more reads than the queues hold, without a jump between them. */
   @Test
   void readsInRowNeverOverflowQueues() {
     assumeThat(engine).as("Unicorn translates a page for each read").isEqualTo(Engine.JIT);

@@ -12,7 +12,7 @@ final class Guest implements AutoCloseable {
   static final long RAM = 0x8000_0000L;
   static final int RAM_BYTES = 4 << 20;
 
-  /** For guests created from now on. */
+  /** The engine of the guests that are created from now on. */
   static EveryEngineTest.Engine chosen = EveryEngineTest.Engine.UNICORN;
 
   final TestBus bus = new TestBus();

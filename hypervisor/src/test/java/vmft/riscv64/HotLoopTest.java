@@ -33,7 +33,8 @@ class HotLoopTest {
   }
 
   /**
-   * As at a call from a kernel module, whose neighbours in RAM are other pages than in the guest.
+   * A call from a kernel module jumps like this, because its neighbours in RAM are other pages than
+   * in the guest.
    */
   @Test
   void sliceEndsAtJumpBeyondRam() {

@@ -162,7 +162,7 @@ class SmallExtensionsTest {
     return number.replaceFirst("^0x", "");
   }
 
-  /** With 0 in fa1. */
+  /** The register fa1 holds 0 in all cases. */
   @ParameterizedTest
   @CsvSource({
     "fcvtmod.w.d 2^32 + 3.5, 0xc2851553, 0x41f0000000380000, 3, 16",

@@ -109,7 +109,7 @@ class StopTest extends EveryEngineTest {
     }
   }
 
-  /** Otherwise code without a jump could run for as long as virtual memory is large. */
+  /** Without this stop, code without a jump could run through all of virtual memory. */
   @Test
   void stopsWhereCodeContinuesInOtherPage() {
     Map<Integer, Assembler> programs =
@@ -131,7 +131,7 @@ class StopTest extends EveryEngineTest {
         });
   }
 
-  /** These are executed outside generated code. */
+  /** System instructions are executed outside generated code. */
   @Test
   void stopsBehindSystemInstructionAtEndOfPage() {
     Map<Integer, Long> timer = Map.of(Csr.MIE, (long) Csr.MTIP);

@@ -50,10 +50,10 @@ class WindowTest {
 
     final int privilege;
 
-    /** Of the addresses. */
+    /** The first virtual address of the mode. */
     final long start;
 
-    /** For its pages: user, or global. */
+    /** The flag of the mode's pages: user, or global. */
     final int flag;
 
     Mode(int privilege, long start, int flag) {
@@ -180,7 +180,7 @@ class WindowTest {
     return wanderer(p -> p.ld(T0, -10, A2).add(SUM, SUM, T0).sd(A3, -7, A2));
   }
 
-  /** The same with other accesses near the address in A2. */
+  /** Returns the wandering program with other accesses near the address in A2. */
   private Assembler wanderer(Consumer<Assembler> accesses) {
     Assembler p = new Assembler();
     address(address(p, S0, DATA), S1, LEAVES).li(A4, 1103515245);

@@ -144,7 +144,7 @@ class SnapshotFormatTest {
     }
   }
 
-  /** With valid checksums, as an attacker would make them. */
+  /** The forged parts have valid checksums, as an attacker would make them. */
   @Test
   void refusesForgedParts() {
     byte[] bomb = Zstd.compress(new byte[64 << 20]);
@@ -161,7 +161,7 @@ class SnapshotFormatTest {
     assertRefused(List.of(forged(Kind.PAGES, BLOCK, beyond.putLong(0, -1).array())));
   }
 
-  /** With valid checksums, in the place where such a part belongs. */
+  /** The hostile parts have valid checksums, and stand where such a part belongs. */
   @Test
   void survivesHostileParts() {
     List<byte[]> valid = new ArrayList<>();

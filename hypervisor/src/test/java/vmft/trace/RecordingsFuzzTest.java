@@ -46,7 +46,9 @@ import vmft.testing.Steps;
 final class RecordingsFuzzTest implements FuzzTarget {
   private static final MachineConfig CONFIG = MachineConfig.DEFAULT.withMemoryMiB(4);
 
-  /** Of the sections of a trace and the parts of a snapshot: kind, length, checksum. */
+  /**
+   * The size of the header of a trace's sections and a snapshot's parts: kind, length and checksum.
+   */
   private static final int SECTION_HEADER = 9;
 
   private static final int SNAPSHOT_PREAMBLE = 20;

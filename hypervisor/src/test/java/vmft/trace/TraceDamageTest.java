@@ -129,7 +129,7 @@ class TraceDamageTest {
     }
   }
 
-  /** With valid checksums, as an attacker would make them. */
+  /** The hostile files have valid checksums, as an attacker would make them. */
   @Test
   void hostileFileYieldsEntriesOrOneLineError() {
     HostileInput.from(sound)

@@ -25,7 +25,7 @@ public record DiskRequest(long number, Operation operation, long offset, int len
     /** The guest no longer needs the content of the range. */
     DISCARD,
     WRITE_ZEROES,
-    /** Like {@link #WRITE_ZEROES}, but may also free the space. */
+    /** Writes zeros as {@link #WRITE_ZEROES} does, but may also free the space. */
     WRITE_ZEROES_AND_UNMAP;
 
     /** Whether the request has an effect that others can see, which makes it an output. */

@@ -5,7 +5,7 @@ package vmft.device.disk;
  * the guest runs on.
  */
 public interface DiskSnapshot extends AutoCloseable {
-  /** Of a machine without such a disk. */
+  /** The snapshot of a machine without an image disk. */
   DiskSnapshot EMPTY =
       new DiskSnapshot() {
         @Override

@@ -12,7 +12,10 @@ import vmft.device.disk.DiskImage.Extent;
  * the same however much has been written.
  */
 public final class OverlayDisk {
-  /** Small enough to waste little memory; file systems write whole blocks of this size. */
+  /**
+   * The size of a block. It is small enough to waste little memory, and file systems write whole
+   * blocks of this size.
+   */
   public static final int BLOCK_BYTES = 4096;
 
   private final DiskImage image;

@@ -21,8 +21,9 @@ final class TransmitPolling {
   private static final long NEVER = Long.MAX_VALUE;
 
   /**
-   * In a machine from a release without polling, until the card is reset. This replica may be
-   * following the log of that release, and has to produce the same outputs.
+   * The value that turns polling off, in a machine from a release without it, until the card is
+   * reset. This replica may be following the log of that release, and has to produce the same
+   * outputs.
    */
   private static final long DISABLED = 0;
 

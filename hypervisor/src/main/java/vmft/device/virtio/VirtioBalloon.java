@@ -12,10 +12,16 @@ import vmft.device.virtio.Virtqueue.Chain;
 public final class VirtioBalloon extends VirtioDevice {
   static final long FEATURE_PAGE_REPORTING = 1L << 5;
 
-  /** After the queues to inflate and to deflate. Linux skips those of features that are absent. */
+  /**
+   * The number of the queue for reports, which follows those to inflate and to deflate. Linux skips
+   * the queues of absent features.
+   */
   static final int REPORTS = 2;
 
-  /** Of the oldest report. A snapshot may have to copy each buffer, so one stop takes only one. */
+  /**
+   * The index of the next buffer of the oldest report. A snapshot may have to copy each buffer, so
+   * one stop takes only one.
+   */
   private int nextBuffer;
 
   public VirtioBalloon(Slot slot) {

@@ -26,7 +26,10 @@ public abstract class VirtioBlock extends VirtioDevice {
   /** Limits one discard or write-zeroes request to 16 MiB. */
   static final int MAX_RANGE_SECTORS = 1 << 15;
 
-  /** Enough for half a megabyte in single pages. Linux sets aside memory for each segment. */
+  /**
+   * The most segments of a request, which is enough for half a megabyte in single pages. Linux sets
+   * aside memory for each segment.
+   */
   private static final int MAX_SEGMENTS = 126;
 
   private static final int ID_BYTES = 20;
@@ -157,7 +160,7 @@ public abstract class VirtioBlock extends VirtioDevice {
     }
   }
 
-  /** In the order of the specification's status codes. */
+  /** The results of a request, in the order of the specification's status codes. */
   enum Status {
     OK,
     IO_ERROR,

@@ -75,7 +75,7 @@ public abstract class VirtioDevice implements Device {
    */
   static final int MAX_WORK_PER_STOP = 4 << 20;
 
-  /** By device ID. */
+  /** The names of the kinds of devices, indexed by device ID. */
   private static final List<String> NAMES =
       List.of("slot", "network card", "disk", "console", "entropy source", "balloon");
 
@@ -94,7 +94,7 @@ public abstract class VirtioDevice implements Device {
     }
   }
 
-  /** For DMA. */
+  /** The guest's RAM, which the device accesses by DMA. */
   final GuestMemory memory;
 
   private final int deviceId;

@@ -66,14 +66,17 @@ public final class VirtioNet extends VirtioStream {
   /** What it costs the host to send a segment, beside its bytes. */
   private static final long SEGMENT_COST = Virtqueue.BUFFER_COST;
 
-  /** For one large frame. Enough for 64 KiB in Linux's smallest segments, which have 8 bytes. */
+  /**
+   * The most work for cutting one large frame. It is enough for 64 KiB in Linux's smallest
+   * segments, which have 8 bytes.
+   */
   private static final long MAX_CUTTING_WORK = 2L * MAX_WORK_PER_STOP;
 
   private final OutputSink outputs;
   private final byte[] mac;
   private final TransmitPolling polling = new TransmitPolling(queue(TRANSMIT), this::transmitAll);
 
-  // For the operator, so not part of the state.
+  // These count dropped frames for the operator, so they are not part of the state.
   private final FrameDrops droppedSent;
   private final FrameDrops droppedReceived;
 

@@ -168,8 +168,8 @@ public final class VirtioRemoteDisk extends VirtioBlock {
   }
 
   /**
-   * After a reset, new requests wait until all old ones are done. Otherwise an old write could
-   * overwrite a newer one (§2.4.2 allows a reset to take time).
+   * Whether the disk takes another request. After a reset, new requests wait until all old ones are
+   * done. Otherwise an old write could overwrite a newer one (§2.4.2 allows a reset to take time).
    */
   private boolean acceptsRequest() {
     if (outstanding.isEmpty()) {
@@ -322,7 +322,7 @@ public final class VirtioRemoteDisk extends VirtioBlock {
       return sent.offset() - request.sector() * DiskConfig.SECTOR_BYTES;
     }
 
-    /** Exclusive. */
+    /** Returns the exclusive end of the part that has been sent. */
     long end() {
       return start() + sent.length();
     }

@@ -381,7 +381,10 @@ final class Virtqueue {
       write(memory, offset, data, 0, data.length);
     }
 
-    /** The same for a part of the data. */
+    /**
+     * Writes a part of the data to the writable bytes, starting at an offset into them. Drops what
+     * overflows.
+     */
     void write(GuestMemory memory, long offset, byte[] data, int from, int length) {
       forEachPart(
           writable,

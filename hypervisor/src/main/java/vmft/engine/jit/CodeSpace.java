@@ -20,10 +20,10 @@ public final class CodeSpace {
   /** What a lane takes from the memory at once. */
   private static final int CHUNK = 32 << 10;
 
-  /** More than any block or loop needs. */
+  /** The room that stays free in each half, which is more than any block or loop needs. */
   private static final int RESERVE = 1 << 19;
 
-  /** Less code is not worth a huge page. */
+  /** The amount of code below which a huge page is not worth it. */
   private static final int SMALL_CODE = 128 << 10;
 
   private static final int JUMP_BYTES = 5;
@@ -35,7 +35,8 @@ public final class CodeSpace {
   private final Relayout relayout = new Relayout();
   public final int half;
 
-  // By lane: the end of its code and of its chunk, and whether its last jump may be replaced
+  // These hold, for each lane, the end of its code, the end of its chunk, and whether its last jump
+  // may be replaced.
   private final int[] ends = new int[LANES];
   private final int[] limits = new int[LANES];
   private final boolean[] open = new boolean[LANES];
@@ -132,7 +133,7 @@ public final class CodeSpace {
     open[lane] = withOpenJump;
   }
 
-  /** As {@link #begin}, for code of any size, outside of the lanes. */
+  /** Moves the assembler to a place for code of any size, outside of the lanes, and returns it. */
   public int beginLoop() {
     x.position(chunksEnd);
     return chunksEnd;

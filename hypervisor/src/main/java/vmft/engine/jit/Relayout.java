@@ -11,13 +11,16 @@ final class Relayout {
   /** Slices that are judged together: 134 million instructions. */
   static final int PERIOD = 2048;
 
-  /** If they end in fewer pages of code, the host's caches hold that code wherever it lies. */
+  /**
+   * The number of pages in which a period's slices must end for the layout to matter. The host's
+   * caches hold fewer pages wherever they lie.
+   */
   private static final int MANY_PAGES = 256;
 
-  /** With more new code in a period, the guest has not settled on its work. */
+  /** The bytes of new code in a period above which the guest has not settled on its work. */
   private static final int LITTLE_CODE = 100 << 10;
 
-  /** Less code has too little that is cold. */
+  /** The amount of code from which on a new layout pays. Less code has too little that is cold. */
   private static final int MUCH_CODE = 8 << 20;
 
   /** Translating again takes about one period, so in the long run it costs a thousandth at most. */

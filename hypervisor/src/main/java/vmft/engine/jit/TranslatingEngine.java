@@ -43,7 +43,10 @@ public abstract class TranslatingEngine<S extends CpuState> implements CpuEngine
   private static final int PAGE = MemorySnapshot.PAGE_BYTES;
   private static final int MAX_ANSWERS = 1 << 16;
 
-  /** Only a live machine fills it, so it must not ask for attention, which the guest can notice. */
+  /**
+   * The queue of answers. Only a live machine fills it, so it must not ask for attention, which the
+   * guest can notice.
+   */
   protected final AnswerQueue answers;
 
   /**

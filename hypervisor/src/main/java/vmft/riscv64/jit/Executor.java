@@ -198,7 +198,10 @@ final class Executor {
     }
   }
 
-  /** Without generated code, which would look into the same table of pages. */
+  /**
+   * Interprets the next instructions. It finds their page in the same table as generated code
+   * would.
+   */
   private int interpretNext() {
     atExit.run();
     long pc = hart.pc();
@@ -315,7 +318,10 @@ final class Executor {
     return miss(kind, exit, physical, Exit.accessSize(word), count, target);
   }
 
-  /** Half of a live server's exits read the time. Returns whether this one has, and has retired. */
+  /**
+   * Executes an instruction if it reads the time, and returns whether it has retired. Half of a
+   * live server's exits are such reads.
+   */
   private boolean readTime(int word) {
     if (!SystemCode.readsTime(word) || !csrs.readTime(word >> 7 & 31)) {
       return false;

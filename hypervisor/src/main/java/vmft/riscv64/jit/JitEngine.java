@@ -45,7 +45,7 @@ public final class JitEngine extends TranslatingEngine<HartState> implements Ris
   /** The usual instruction set, as {@link #isa} describes it. */
   public static final String FULL_ISA = RV64GC + EXTENSIONS;
 
-  /** The same after {@link #addCryptography}. The names have a prescribed order. */
+  /** The instruction set after {@link #addCryptography}. The names have a prescribed order. */
   private static final String CRYPTO_ISA = FULL_ISA.replace("_zbs", "_zbc_zbkb_zbkc_zbs_zknd_zkne");
 
   private static final int CODE_BYTES = 128 << 20;
@@ -56,7 +56,7 @@ public final class JitEngine extends TranslatingEngine<HartState> implements Ris
   /** A program has to run for about as long as it takes to fill a window; see {@code Payoff}. */
   private static final int SLICES_BEFORE_WINDOW = 1024;
 
-  // For an eager engine
+  // These are the thresholds of an eager engine.
   private static final int SHORT_SLICE = 1 << 5;
   private static final int SHORT_SAMPLES = 8;
   private static final int SHORT_SLICES_BEFORE_WINDOW = 2;
@@ -179,7 +179,7 @@ public final class JitEngine extends TranslatingEngine<HartState> implements Ris
     return create(ramBase, ramBytes, bus, CODE_BYTES);
   }
 
-  /** As {@link #create}, but all code uses the TLB, and no signal handler is installed. */
+  /** Creates an engine in which all code uses the TLB, so that no signal handler is installed. */
   public static JitEngine withoutWindows(long ramBase, long ramBytes, RiscvBus bus) {
     return create(ramBase, ramBytes, bus, new Tuning(CODE_BYTES, true, SLICE, null));
   }

@@ -19,7 +19,7 @@ import vmft.riscv64.jit.memory.Hart;
 final class SimpleRun {
   private static final int PAGE = 4096;
 
-  /** In place of a pc, which is never odd. */
+  /** The result for an instruction that is not simple. It cannot be a pc, which is never odd. */
   private static final long NOT_SIMPLE = 1;
 
   private final Hart hart;

@@ -19,7 +19,7 @@ final class NativeLibraries {
   private static final String UNICORN = "libunicorn.so.2";
   private static final String SHIM = "libvmft.so";
 
-  // As uc_version returns them: 2.1.4 inclusive to 2.2 exclusive.
+  // The supported versions, as uc_version returns them, are 2.1.4 inclusive to 2.2 exclusive.
   private static final int OLDEST = 2 << 24 | 1 << 16 | 4 << 8;
   private static final int FIRST_UNKNOWN = 2 << 24 | 2 << 16;
 

@@ -53,7 +53,10 @@ public final class UnicornEngine implements RiscvEngine {
     BARE,
     /** Exact counts and limits; the normal mode. */
     COUNTING,
-    /** Like {@link #COUNTING}, and also counts each instruction individually, to compare. Slow. */
+    /**
+     * Counts as {@link #COUNTING} does, and also counts each instruction individually, to compare.
+     * It is slow.
+     */
     CHECKED
   }
 

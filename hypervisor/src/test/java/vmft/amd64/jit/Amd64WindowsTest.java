@@ -46,7 +46,7 @@ class Amd64WindowsTest {
     guest.close();
   }
 
-  /** Of all machines in this process. */
+  /** Counts the mappings of RAM of all machines in this process. */
   private static long mappingsOfRam() throws IOException {
     try (Stream<String> lines = Files.lines(Path.of("/proc/self/maps"))) {
       return lines.filter(line -> line.contains("vmft-ram")).count();

@@ -23,7 +23,7 @@ final class Guest implements AutoCloseable {
   static final int DATA = 0x20_000;
   static final int OPEN = PageEntry.PRESENT | PageEntry.WRITABLE;
 
-  /** In place of a vector: the program itself has halted. */
+  /** The result of a run in which the program itself has halted, in place of a vector. */
   static final int NO_EXCEPTION = -1;
 
   private static final int TABLES = 0x1000;

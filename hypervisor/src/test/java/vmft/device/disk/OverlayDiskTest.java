@@ -15,7 +15,7 @@ import vmft.device.StateWriter;
 class OverlayDiskTest {
   private static final int SECTOR = ImageDisk.SECTOR_BYTES;
 
-  /** Not a multiple of the block size. */
+  /** The disk's size, which is deliberately no multiple of the block size. */
   private static final int BYTES = 3 * (1 << 20) + 3 * SECTOR;
 
   private final MemoryDisk image = new MemoryDisk(BYTES);

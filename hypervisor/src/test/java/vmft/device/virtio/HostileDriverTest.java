@@ -28,7 +28,7 @@ class HostileDriverTest {
   private static final int SEEDS = Integer.getInteger("vmft.hostileSeeds", 60);
   private static final int STEPS = 120;
 
-  /** Those of the network card, and indirect descriptors. */
+  /** The feature bits of the network card's offloads, and of indirect descriptors. */
   private static final int ALL_OFFLOADS = 1 << 28 | 0x9983;
 
   private enum Kind {

@@ -34,7 +34,7 @@ class OldDriversTest {
         new Slot(high -> {}, driver.dma, legacy), (kind, data) -> sent.add(data), new byte[6]);
   }
 
-  /** As xv6 does, which writes only the lower half of the features. */
+  /** xv6 does this, because it writes only the lower half of the features. */
   @Test
   void driverMayLeaveOutVersionOne() {
     VirtioNet net = plugIn(false);
@@ -129,7 +129,7 @@ class OldDriversTest {
     assertThat(driver.memory.getShort(QUEUE + PAGE + 2)).as("used index").isEqualTo(1);
   }
 
-  /** As sDDF and Little Kernel need it. */
+  /** sDDF and Little Kernel need this. */
   @ParameterizedTest
   @ValueSource(ints = {1, 100, 256, 1024})
   void queuesHaveAnySizeAndAlignment(int size) {

@@ -30,7 +30,8 @@ class VirtioRemoteDiskTest {
   private static final int SECTORS = 128;
 
   /**
-   * For the request in descriptors 0 to 2. The one in 3 to 5 uses addresses {@link #SECOND} higher.
+   * The address of the header of the request in descriptors 0 to 2. The request in 3 to 5 uses
+   * addresses {@link #SECOND} higher.
    */
   private static final long HEADER = RAM + 0x8000;
 

@@ -36,7 +36,7 @@ class GuestAssemblyTest {
 
   @TempDir private Path folder;
 
-  /** Only the header of a Linux kernel. */
+  /** Returns the header of a Linux kernel, without any code. */
   private static byte[] linux(long offset, long memoryBytes, long flags) {
     ByteBuffer header = ByteBuffer.allocate(64).order(ByteOrder.LITTLE_ENDIAN);
     header.put((byte) 'M').put((byte) 'Z').position(8);

@@ -24,7 +24,7 @@ class CryptographyTest {
   private static final long RAM = 0x8000_0000L;
   private static final int WFI = 0x10500073;
 
-  // From the GNU assembler, with the operands a2, s4 and a1
+  // These encodings come from the GNU assembler, with the operands a2, s4 and a1.
   private static final int PACK = 0x08ba4633;
   private static final int PACKH = 0x08ba7633;
   private static final int PACKW = 0x08ba463b;

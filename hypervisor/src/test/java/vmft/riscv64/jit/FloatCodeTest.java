@@ -55,7 +55,9 @@ class FloatCodeTest {
     check(PROGRAMS, () -> random.ints(INSTRUCTIONS).map(this::instruction).toArray());
   }
 
-  /** In a longer program, the flags of earlier instructions would hide wrong ones. */
+  /**
+   * Each conversion runs alone, because the flags of earlier instructions would hide wrong ones.
+   */
   @Test
   void conversionToIntegerRaisesOnlyItsOwnFlags() {
     check(

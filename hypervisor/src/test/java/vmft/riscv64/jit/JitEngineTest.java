@@ -42,7 +42,7 @@ class JitEngineTest {
         public void write(long address, int size, long value) {}
       };
 
-  /** Also behind an exception, whose handler starts with the next instruction to retire. */
+  /** It also stops after an exception, whose handler starts with the next instruction to retire. */
   @Test
   void exactRunStopsBehindAnyInstruction() {
     try (JitEngine engine = JitEngine.create(RAM, 8192, NO_DEVICES)) {

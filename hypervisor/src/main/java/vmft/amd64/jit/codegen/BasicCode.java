@@ -62,7 +62,8 @@ final class BasicCode {
    * Writes the code of an instruction, if this class or {@link SystemCode} has a translation for
    * it.
    *
-   * @param pauses whether {@code pause} lets another hart run, which only the interpreter can do
+   * @param pauses whether the instruction PAUSE lets another hart run, which only the interpreter
+   *     can do
    * @return false if the interpreter has to execute the instruction
    */
   boolean write(Op op, boolean pauses) {

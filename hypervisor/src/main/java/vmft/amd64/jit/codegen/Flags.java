@@ -45,8 +45,8 @@ final class Flags {
   private int undefined;
 
   /**
-   * After a shift by cl, the field of the table that has the undefined flags for each count. The
-   * count is known only at run time.
+   * The field of the table with the undefined flags for each count, after a shift by cl. The count
+   * is known only at run time.
    */
   private int table = NONE;
 

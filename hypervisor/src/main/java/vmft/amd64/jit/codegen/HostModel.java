@@ -11,7 +11,10 @@ public enum HostModel {
   /** Stands in for another vendor's processor: inverts each flag that is left undefined. */
   CONTRARY,
 
-  /** Also inverts AF after logic instructions, although the engine relies on hosts to clear it. */
+  /**
+   * Acts as {@link #CONTRARY}, and also inverts AF after logic instructions, although the engine
+   * relies on hosts to clear it.
+   */
   FAULTY,
 
   /** Clears C1 after {@code fcomi}, as Intel's manual says and no processor that we know does. */

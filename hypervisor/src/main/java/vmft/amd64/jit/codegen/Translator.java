@@ -62,7 +62,7 @@ final class Translator {
   /**
    * Creates a translator that writes through a block writer.
    *
-   * @param pauses whether {@code pause} lets another hart run
+   * @param pauses whether the instruction PAUSE lets another hart run
    */
   Translator(
       BlockWriter block, OpDecoder decoder, Observer observer, HostModel model, boolean pauses) {

@@ -10,7 +10,10 @@ import vmft.amd64.Reg;
 final class WatchedPages {
   private static final int REGISTERS = 4;
 
-  /** In DR7, the condition of a watchpoint that ignores loads (Intel SDM 3B, "Debug Control"). */
+  /**
+   * The condition in DR7 of a watchpoint that ignores loads (Intel SDM 3B, "Debug Control
+   * Register").
+   */
   private static final int ON_WRITE = 1;
 
   private final long[] pages = new long[REGISTERS];

@@ -26,7 +26,7 @@ public final class FaultExits {
   /** Where generated code has the {@link #address} of its exits, as a displacement from rbp. */
   public static final int TABLE_FIELD = 816;
 
-  /** The same for the address of the code. */
+  /** The field in which generated code has its own address, as a displacement from rbp. */
   public static final int CODE_FIELD = 760;
 
   /** Logarithm of the bytes of code that share a list. */

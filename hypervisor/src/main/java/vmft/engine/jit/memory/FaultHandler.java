@@ -18,13 +18,16 @@ import vmft.log.Invariants;
  * its exit (see {@link FaultExits}), and passes every other fault on. For any thread.
  */
 final class FaultHandler {
-  /** Of the mapping with its code. A crash report that lists it comes from a user of windows. */
+  /**
+   * The name of the mapping with the handler's code. A crash report that lists it comes from a
+   * process that has used windows.
+   */
   static final String NAME = "vmft-windows";
 
   /** Each fault of the JVM costs a search through all of them. */
   private static final int RANGES = 64;
 
-  /** In place of a range's start. No fault has such an address. */
+  /** The start of a range that is free. No fault has such an address. */
   private static final long FREE = Long.MIN_VALUE;
 
   /** Another library may insist on being first, too. */
@@ -55,7 +58,10 @@ final class FaultHandler {
   /** Faults at these addresses are ours. */
   final Ranges places = new Ranges();
 
-  /** So are all faults of this code. A misaligned or non-canonical access reports no address. */
+  /**
+   * The ranges of code whose faults are all handled here, because a misaligned or non-canonical
+   * access reports no address.
+   */
   final Ranges accessors = new Ranges();
 
   /** Our handlers, by the one to which each passes faults on. */
@@ -107,7 +113,10 @@ final class FaultHandler {
     }
   }
 
-  /** Not the function sigaction: the JDK's libjsig replaces it, and would put the JVM first. */
+  /**
+   * Makes the system call for sigaction directly. The JDK's libjsig replaces the function
+   * sigaction, and would put the JVM first.
+   */
   private static native long syscall(long number, long signal, long action, long old, long size);
 
   /**

@@ -15,7 +15,10 @@ import vmft.log.Invariants;
  * one budget. The JVM dies when Linux refuses it a mapping. For any thread.
  */
 public class HostMmu {
-  /** Never mapped, on both sides of a window. No address that a block computes reaches further. */
+  /**
+   * The number of bytes that are never mapped on each side of a window. No address that a block
+   * computes reaches further.
+   */
   private static final long GUARD = 1L << 32;
 
   private static final long PLACE_BYTES = Window.BYTES + 2 * GUARD + NativeMemory.HUGE_PAGE;
@@ -44,7 +47,7 @@ public class HostMmu {
     Native.register("c");
   }
 
-  /** Null until the first window. Guarded by the class. */
+  /** The handler of faults, or null until the first window. Guarded by the class. */
   private static FaultHandler handler;
 
   /** A place that stays empty, for windows that have lost their own; 0 until the first window. */
@@ -179,7 +182,7 @@ public class HostMmu {
       this.start = start;
     }
 
-    /** Of the window's first byte. It changes when the place is lost. */
+    /** Returns the address of the window's first byte. It changes when the place is lost. */
     long address() {
       return start + GUARD + NativeMemory.HUGE_PAGE - 1 & -NativeMemory.HUGE_PAGE;
     }
@@ -224,7 +227,10 @@ public class HostMmu {
       return taken;
     }
 
-    /** At its limit, Linux refuses even a mapping that replaces others, but still removes them. */
+    /**
+     * Removes all mappings, or else frees the place. At its limit, Linux refuses even a mapping
+     * that replaces others, but still removes them.
+     */
     void clear() {
       if (use.mappings > 0 && !unmap(0, Window.BYTES, Use.NONE)) {
         free();

@@ -12,7 +12,7 @@ final class Original {
   private LargeBuffer bytes;
   private int readers;
 
-  /** Null while the machine uses this RAM. */
+  /** The memory that the machine has left behind, or null while it still uses this RAM. */
   private NativeMemory.Large leftBehind;
 
   Original(LargeBuffer bytes) {

@@ -16,7 +16,10 @@ public final class Payoff {
   public static final int SIGNAL = 1;
   public static final int MAPPING = 3;
 
-  /** In multiples of the trial: the debt at which a window closes, and the largest credit. */
+  /**
+   * The debt at which a window closes, in multiples of the trial. {@link #CREDIT} is the largest
+   * credit, in the same unit.
+   */
   private static final int DEBT = 4;
 
   private static final int CREDIT = 16;

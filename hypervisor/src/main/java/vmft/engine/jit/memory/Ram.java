@@ -51,7 +51,7 @@ public final class Ram {
   /** Memory of old snapshots for new ones. Most of its pages have been given back to the host. */
   private final Deque<NativeMemory.Large> unused = new ArrayDeque<>();
 
-  /** By huge page of the file: whether it exists. Also its lock. */
+  /** Whether each huge page of the file exists. An element is also that page's lock. */
   private final AtomicBoolean[] allocated;
 
   private boolean watched;

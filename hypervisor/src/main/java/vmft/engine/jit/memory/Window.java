@@ -16,7 +16,7 @@ public final class Window {
 
   private static final int PAGE = 4096;
 
-  // In place of the number of a page
+  // These values stand in place of the number of a page.
   private static final int NOWHERE = 0;
   private static final int ANYWHERE = -1;
 
@@ -40,16 +40,16 @@ public final class Window {
   /** Exactly what the host maps. */
   private final TreeMap<Long, Run> runs = new TreeMap<>();
 
-  /** By start: the ends of ranges that {@link #settle} unmaps. */
+  /** The ranges that {@link #settle} unmaps, as a map from start to end. */
   private final TreeMap<Long, Long> stale = new TreeMap<>();
 
   /**
-   * By huge page of RAM, and by page in that: the {@link #number} of the page at which it may be
-   * writable. Null for a huge page that never was.
+   * The {@link #number} of the page at which each page of RAM may be writable. The first index is
+   * the huge page, whose row is null if it never was writable.
    */
   private final int[][] writableAt;
 
-  // Of the runs
+  // These count the mappings and the bytes of the runs.
   private int mappings;
   private long bytes;
 
@@ -210,7 +210,10 @@ public final class Window {
     return overlaps;
   }
 
-  /** Has to come before generated code uses the window, and before it is filled. */
+  /**
+   * Unmaps the stale ranges. This has to come before generated code uses the window, and before it
+   * is filled.
+   */
   public void settle() {
     if (!stale.isEmpty()) {
       unmapStale();
@@ -285,7 +288,7 @@ public final class Window {
     place.clear();
   }
 
-  /** Nothing may use the window afterwards. */
+  /** Frees the window, which must not be used afterwards. */
   public void free() {
     place.free();
   }

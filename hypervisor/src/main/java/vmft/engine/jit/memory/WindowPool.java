@@ -5,7 +5,10 @@ import java.util.List;
 
 /** The {@link Window}s of one machine. */
 public final class WindowPool {
-  /** In multiples of the trial: about 4 billion instructions, in which a backup can join. */
+  /**
+   * The length of a pause, in multiples of the trial. It is about 4 billion instructions, in which
+   * a backup can join.
+   */
   private static final int PAUSE = 64;
 
   private final Ram ram;
@@ -85,7 +88,7 @@ public final class WindowPool {
     return true;
   }
 
-  /** Nothing may use the windows afterwards. */
+  /** Frees all windows, which must not be used afterwards. */
   public void free() {
     all.forEach(Window::free);
   }

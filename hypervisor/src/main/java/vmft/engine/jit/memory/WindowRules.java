@@ -9,7 +9,7 @@ import vmft.engine.jit.platform.X86Assembler;
 
 /** Decides whether the machines of this process get {@link Window}s. For any thread. */
 public final class WindowRules {
-  /** In the map of a process that has used windows. */
+  /** The name that appears in the memory map of a process that has used windows. */
   public static final String MARK = FaultHandler.NAME;
 
   /** What Debian 13 allows a process. */
@@ -86,7 +86,9 @@ public final class WindowRules {
         : Optional.empty();
   }
 
-  /** The same in advance, if the limit is lower than usual. */
+  /**
+   * Returns a line that warns the operator in advance if the limit of mappings is lower than usual.
+   */
   public static Optional<String> lowLimit() {
     return HostLimits.HERE.mappings() < MANY_MAPPINGS
         ? Optional.of("programs with a large heap may run slower, because " + mappingsAdvice())
@@ -120,7 +122,7 @@ public final class WindowRules {
         : Optional.of("the host, which does not let vmft handle page faults");
   }
 
-  /** Null if windows are banned. */
+  /** Returns the process's MMU, or null if windows are banned. */
   public static HostMmu mmu() {
     return ban().isEmpty() ? HostMmu.OF_PROCESS : null;
   }

@@ -55,7 +55,10 @@ public final class HostLimits {
     earlierKills = kills();
   }
 
-  /** Among the process's group and those above it, in cgroup v1 or v2. */
+  /**
+   * Returns the cgroup with the lowest limit among the process's group and those above it, in
+   * cgroup v1 or v2.
+   */
   private Cgroup tightestCgroup() {
     Cgroup tightest = new Cgroup(NONE, null, null);
     for (String line : lines("proc/self/cgroup")) {
@@ -101,7 +104,7 @@ public final class HostLimits {
     return cgroup.limit - labels.mapToLong(it -> number(used, it)).filter(it -> it != NONE).sum();
   }
 
-  /** Of the whole process. */
+  /** Returns the most mappings that the whole process may have. */
   public long mappings() {
     long allowed = number(lines("proc/sys/vm/max_map_count"), "");
     return allowed == NONE ? 65_530 : allowed; // Linux's default
@@ -204,7 +207,7 @@ public final class HostLimits {
     return number(lines(file), label) << 10;
   }
 
-  /** Empty if the file is missing. */
+  /** Returns the lines of a file, or none if it cannot be read. */
   private List<String> lines(String file) {
     try {
       return Files.readAllLines(root.resolve(file), ISO_8859_1);

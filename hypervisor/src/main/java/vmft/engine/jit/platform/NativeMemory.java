@@ -126,7 +126,10 @@ public record NativeMemory(ByteBuffer bytes, long address) {
       return of(mapHuge(size), size, NO_FILE);
     }
 
-    /** As {@link #huge}, but in a file if the host can give that huge pages: since Linux 6.1. */
+    /**
+     * Allocates memory as {@link #huge} does, but in a file if the host can give that huge pages,
+     * which Linux can since 6.1.
+     */
     public static Large inFile(long size) {
       int file = createFile("vmft-ram", size);
       if (file == NO_FILE) {
@@ -262,8 +265,8 @@ public record NativeMemory(ByteBuffer bytes, long address) {
   }
 
   /**
-   * As {@link #code}, but in one mapping that is writable and executable. {@code perf} uses a
-   * {@link PerfMap} only for memory without a file.
+   * Allocates memory for {@link #code} in one mapping that is both writable and executable. {@code
+   * perf} uses a {@link PerfMap} only for memory without a file.
    */
   public static NativeMemory anonymousCode(int size) {
     return of(mapAligned(size, READ | WRITE | EXECUTE), size);
@@ -323,7 +326,7 @@ public record NativeMemory(ByteBuffer bytes, long address) {
     advise(address, bytes.capacity(), DONT_NEED);
   }
 
-  /** The same for a part of {@link #code}. */
+  /** Gives a part of the memory for {@link #code} back to the host. */
   public void discardCode(int position, int length) {
     advise(writableAddress() + position, length, REMOVE);
   }

@@ -44,7 +44,7 @@ public final class PerfMap {
     }
   }
 
-  /** With the symbols that the property names. */
+  /** Creates a map with the symbols from the file that the property names. */
   public static PerfMap create() {
     try {
       return new PerfMap(
@@ -71,7 +71,7 @@ public final class PerfMap {
     ranges.add(new Range(start, end, "guest:" + name));
   }
 
-  /** In perf's format, for a cache at this address. */
+  /** Returns the map's lines in perf's format, for a cache at this address. */
   List<String> lines(long address) {
     return ranges.stream()
         .map(

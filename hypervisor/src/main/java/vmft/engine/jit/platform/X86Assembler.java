@@ -90,7 +90,7 @@ public final class X86Assembler {
 
   public static final int CALL_BYTES = 5;
 
-  /** More than any block needs. */
+  /** The most bytes that are buffered, which is more than any block needs. */
   private static final int MAX_RECENT = 1 << 18;
 
   private final ByteBuffer code;
@@ -182,7 +182,7 @@ public final class X86Assembler {
   }
 
   /**
-   * The same with memory at {@code base + index + displacement}.
+   * Operates on a register and memory at {@code base + index + displacement}.
    *
    * @param index a register, or -1 for none
    */
@@ -316,7 +316,7 @@ public final class X86Assembler {
     }
   }
 
-  /** The same with an encoding whose length does not depend on the value. */
+  /** Loads a constant, with an encoding whose length does not depend on the value. */
   public void loadLong(int register, long value) {
     opcode(true, 0, register, 0xb8 | register & 7, false);
     word((int) value);

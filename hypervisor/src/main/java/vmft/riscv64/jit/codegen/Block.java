@@ -11,17 +11,17 @@ import vmft.riscv64.jit.isa.Instruction;
  * @param taken by index: the branches that the block follows to their target
  */
 record Block(Instruction[] instructions, BitSet taken) {
-  /** More code than a load, a store, a branch or integer arithmetic needs. */
+  /** An upper limit for the code of a load, a store, a branch or integer arithmetic. */
   private static final int SIMPLE_BYTES = 128;
 
-  /** The same for any instruction, and for the end of a block. */
+  /** An upper limit for the code of any instruction, and for that of the end of a block. */
   static final int COMPLEX_BYTES = 1024;
 
   static Block straight(List<Instruction> instructions) {
     return new Block(instructions.toArray(new Instruction[0]), new BitSet(0));
   }
 
-  /** More than its code needs, without the exits. */
+  /** Returns an upper limit for the size of the block's code, without the exits. */
   int maxBytes() {
     int bytes = COMPLEX_BYTES;
     for (Instruction instruction : instructions) {

@@ -45,7 +45,7 @@ final class BlockBuilder {
   private int[] hosts = STANDARD;
   private Loop loop;
 
-  /** By segment of the loop: the position of its code. */
+  /** The position of the code for each segment of the loop. */
   private int[] segments;
 
   /** Offset in RAM of the first instruction. */
@@ -226,7 +226,7 @@ final class BlockBuilder {
     interpretAt(x.jump());
   }
 
-  /** The same if the condition holds. */
+  /** Leaves the present instruction to the interpreter if the condition holds. */
   void interpretIf(int condition) {
     interpretAt(x.jumpIf(condition));
   }

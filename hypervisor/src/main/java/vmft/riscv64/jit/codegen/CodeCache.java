@@ -41,7 +41,10 @@ public final class CodeCache implements Mmu.CodeWatch {
   /** Instructions per block. */
   private static final int MAX_BLOCK = 100;
 
-  /** From here on a branch ends the block, so that other ways can join it. */
+  /**
+   * The number of instructions from which on a branch ends the block, so that other ways can join
+   * it.
+   */
   private static final int ENOUGH = 20;
 
   /** Writes to data beside code are slow, so after so many a page has to earn its code again. */
@@ -55,7 +58,7 @@ public final class CodeCache implements Mmu.CodeWatch {
     final int number;
     final BitSet covered = new BitSet(SLOTS);
 
-    /** By {@link Form}; null for those that it has no code of. */
+    /** The page's code for each {@link Form}, or null where it has none. */
     final Code[] forms = new Code[FORMS];
 
     /** One bit for each 64 bytes whose accesses use the TLB in every form. */
@@ -81,7 +84,7 @@ public final class CodeCache implements Mmu.CodeWatch {
 
     int crossingCode;
 
-    /** By slot: how often a slice has ended there. */
+    /** How often a slice has ended at each slot. */
     final Map<Integer, Integer> samples = new HashMap<>();
 
     Code(int table) {
@@ -102,7 +105,7 @@ public final class CodeCache implements Mmu.CodeWatch {
   public final FaultExits faultExits;
   public final CodeSpace space;
 
-  /** By position: the offset in RAM of blocks that have been dropped. */
+  /** The offset in RAM of each block that has been dropped, by the position of its code. */
   private final Map<Integer, Integer> dropped = new HashMap<>();
 
   private final Page[] pages;
@@ -231,7 +234,7 @@ public final class CodeCache implements Mmu.CodeWatch {
     return forms[form.ordinal()];
   }
 
-  /** Null if there is none. */
+  /** Returns the code of the page at an address in the present form, or null if there is none. */
   private Code existing(long physical) {
     Page page = pages[number(physical)];
     return page == null ? null : page.forms[form.ordinal()];
@@ -292,7 +295,7 @@ public final class CodeCache implements Mmu.CodeWatch {
     return Instruction.lengthOf(ram.half(physical)) == 4;
   }
 
-  /** As {@link #find}, for an instruction whose second half is at {@code next}. */
+  /** Finds code as {@link #find} does, for an instruction whose second half is at {@code next}. */
   public int findCrossing(long physical, long next, int word) {
     page(next).entered = true;
     Code found = code(physical);
@@ -325,7 +328,7 @@ public final class CodeCache implements Mmu.CodeWatch {
     return Csrs.hasExtensions(hart);
   }
 
-  /** As {@link #decode}, for what is interpreted again and again. */
+  /** Decodes a word through a cache, for instructions that are interpreted repeatedly. */
   public Instruction decodeOften(int word) {
     int index = word * 0x9e3779b9 >>> Integer.SIZE - DECODED_BITS;
     Instruction known = decoded[index];

@@ -54,7 +54,10 @@ public final class CryptographyCode {
 
   // Each returns the host register with its result.
 
-  /** So many bits of the first operand, and the second one above them. */
+  /**
+   * Writes code that joins the low {@code bits} of the first operand with the second operand above
+   * them.
+   */
   private int pack(Instruction i, int bits) {
     b.copy(i.rs2(), RCX);
     b.copy(i.rs1(), RAX);

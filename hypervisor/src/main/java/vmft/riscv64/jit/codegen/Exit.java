@@ -8,14 +8,18 @@ public enum Exit {
   /** The TLB lacks the page of a load; retry the access once it is there. */
   LOAD,
   STORE,
-  /** The same for a group of accesses, which share one check; see {@link MemoryCode}. */
+  /**
+   * The TLB lacks the page of a group of accesses, which share one check; see {@link MemoryCode}.
+   */
   LOAD_GROUP,
   STORE_GROUP,
   /** The window lacks the page of an access, or the address lies outside. */
   WINDOW,
   /** The interpreter has to execute the instruction. */
   INTERPRET,
-  /** The same for a system instruction, after which the code can usually go on. */
+  /**
+   * The interpreter has to execute a system instruction, after which the code can usually go on.
+   */
   SYSTEM,
   /** A jump within the page whose target had no code yet. */
   LINK,
@@ -25,7 +29,7 @@ public enum Exit {
   LINK_PAGES,
   /** The run has reached its limit at a jump. */
   LIMIT,
-  /** The same at a jump to the address in rax. */
+  /** The run has reached its limit at a jump to the address in rax. */
   LIMIT_INDIRECT,
   /** The code has been dropped; rax holds an address behind its first instruction. */
   STALE,

@@ -272,7 +272,9 @@ final class FloatCode {
     return true;
   }
 
-  /** Less-than swaps its operands, because "above" is false for unordered ones. */
+  /**
+   * Writes a comparison. Less-than swaps its operands, because "above" is false for unordered ones.
+   */
   private boolean compare(int mode, int rd, int rs1, int rs2) {
     boolean equal = mode == 2;
     checkBox(equal ? rs2 : rs1);

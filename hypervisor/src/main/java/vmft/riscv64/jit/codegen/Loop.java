@@ -47,7 +47,10 @@ final class Loop {
 
   private static final int PAGE = 4096;
 
-  /** With larger steps, looking for the next page takes longer than it saves. */
+  /**
+   * The largest step of a base register. With larger ones, looking for the next page takes longer
+   * than it saves.
+   */
   private static final int MAX_STEP = 128;
 
   /** Instructions. */
@@ -56,10 +59,10 @@ final class Loop {
   final List<Segment> segments = new ArrayList<>();
   final List<Exchange> exchanges = new ArrayList<>();
 
-  /** By guest register: the host register in the loop, or -1. */
+  /** The host register of each guest register in the loop, or -1. */
   final int[] hosts = Stubs.hosts();
 
-  /** By floating-point register: the xmm register in the loop, or -1. */
+  /** The xmm register of each floating-point register in the loop, or -1. */
   final int[] xmms = new int[32];
 
   /** The base registers of accesses that are {@linkplain #isSteady steady}. */
@@ -69,7 +72,8 @@ final class Loop {
   private final BitSet storing = new BitSet();
   private final int[] rooms = new int[32];
 
-  // By instruction: the number of jumps back across it, and the ends of the innermost loop
+  // These hold each instruction, the number of jumps back across it, and the ends of its innermost
+  // loop.
   private final List<Instruction> code = new ArrayList<>();
   private final int[] depths;
   private final int[][] inner;
@@ -343,7 +347,10 @@ final class Loop {
     }
   }
 
-  /** Only doubles, because singles need a check of their upper half. */
+  /**
+   * Gives xmm registers to the floating-point registers that the loop uses. It does so only for
+   * doubles, because singles need a check of their upper half.
+   */
   private void chooseXmms() {
     Arrays.fill(xmms, -1);
     int next = FIRST_XMM;

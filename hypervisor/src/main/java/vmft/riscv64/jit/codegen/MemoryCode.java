@@ -33,7 +33,8 @@ final class MemoryCode {
   private Instruction[] block;
   private boolean groups;
 
-  // By base register: displacements covered by the last check
+  // These describe the last check of each base register: the displacements that it covers, and
+  // whether it allows stores.
   private final int[] low = new int[32];
   private final int[] high = new int[32];
   private final boolean[] forStores = new boolean[32];
@@ -66,7 +67,9 @@ final class MemoryCode {
   /** One bit for each register that is known to point into the window, or near it. */
   private int inWindow;
 
-  /** While an access goes through the window: where it starts over. Else 0. */
+  /**
+   * The position at which an access through the window starts over, or 0 outside such an access.
+   */
   private int retry;
 
   /** The jump that it takes if its base register points elsewhere, or 0. */

@@ -92,7 +92,7 @@ public final class Stubs {
     return HOST[register];
   }
 
-  /** The same for all guest registers. */
+  /** Returns the host register of each guest register outside of loops, or -1. */
   static int[] hosts() {
     return HOST.clone();
   }
@@ -196,7 +196,10 @@ public final class Stubs {
     return start;
   }
 
-  /** Also enters the address into the jump cache, whose entry is at rcx. */
+  /**
+   * Writes a jump that finds its target through the target's page. It also enters the address into
+   * the jump cache, whose entry is at rcx.
+   */
   private void jumpThroughPage() {
     x.push(R15);
     x.move(R15, RCX);

@@ -38,10 +38,10 @@ import vmft.riscv64.jit.memory.Privilege;
 final class SystemStubs {
   private static final int STATUS = field(Hart.MSTATUS);
 
-  /** From SIE to SPIE. */
+  /** The distance in bits from SIE to SPIE. */
   private static final int ENABLE_SHIFT = 4;
 
-  /** In {@code mcounteren} and {@code scounteren}. */
+  /** The bit in {@code mcounteren} and {@code scounteren} that allows reading the time. */
   private static final int TIME_ENABLED = 2;
 
   private final X86Assembler x;
@@ -76,7 +76,7 @@ final class SystemStubs {
     return field(Hart.CSRS + Long.BYTES * csr);
   }
 
-  /** As {@code Traps.raise}. */
+  /** Writes the stub for a system call, which does what {@code Traps.raise} does. */
   private int systemCall(int jump) {
     int start = x.position();
     x.memory(STORE, RAX, RBP, csr(Csrs.SEPC));
@@ -100,7 +100,7 @@ final class SystemStubs {
     return start;
   }
 
-  /** As {@code Traps.returnFromSupervisor}. */
+  /** Writes the stub that does what {@code Traps.returnFromSupervisor} does. */
   private int trapReturn(int jump) {
     int start = x.position();
     x.memory(MOV, RAX, RBP, STATUS);
@@ -145,7 +145,7 @@ final class SystemStubs {
     Stubs.selectWindow(x);
   }
 
-  /** As {@link Csrs#floatMode}. */
+  /** Writes the stub that computes {@link Csrs#floatMode}. */
   private int floatMode() {
     int start = x.position();
     x.load(RDX, 0);
@@ -162,7 +162,10 @@ final class SystemStubs {
     return start;
   }
 
-  /** As {@link Csrs#readTime} in a replay, if every mode may read the time. */
+  /**
+   * Writes the stub that does what {@link Csrs#readTime} does in a replay, if every mode may read
+   * the time.
+   */
   private int loggedTime() {
     int start = x.position();
     x.memory(ADD, RAX, RBP, field(Hart.END));

@@ -5,7 +5,10 @@ package vmft.riscv64.jit.isa;
  * an instruction computes the lower half of the next state. The steps are those of FIPS 197.
  */
 public final class Cryptography {
-  /** In place of a round of the key schedule: only substitute, as keys of 256 bits need it. */
+  /**
+   * The number that stands for no round of the key schedule. The instruction then only substitutes,
+   * as keys of 256 bits need it.
+   */
   public static final int PLAIN_ROUND = 10;
 
   private static final int[] MIX = {2, 3, 1, 1};
@@ -51,7 +54,7 @@ public final class Cryptography {
     };
   }
 
-  /** Of {@code aes64ks1i}. */
+  /** Returns the round of an {@code aes64ks1i}. */
   public static int round(Instruction i) {
     return i.imm() & 15;
   }

@@ -105,7 +105,7 @@ public final class Csrs {
     MINSTRET
   };
 
-  /** The same for a hart with extensions. */
+  /** The further registers that a {@link HartState} holds for a hart with extensions. */
   private static final int[] SAVED_WITH_EXTENSIONS = {SENVCFG, MVIP, MENVCFG, MSECCFG};
 
   // Parts of mstatus
@@ -133,7 +133,7 @@ public final class Csrs {
 
   private static final long RV64GC = 2L << 62 | 0x14112d; // with S and U
 
-  /** In {@code misa}, Zba, Zbb and Zbs. All other extensions come and go with them. */
+  /** The bit of {@code misa} for Zba, Zbb and Zbs. All other extensions come and go with them. */
   private static final long B = 1 << 1;
 
   private static final int SSIP = 1 << 1;
@@ -282,7 +282,10 @@ public final class Csrs {
     hart.set(Hart.MSTATUS, hart.get(Hart.MSTATUS) | FS);
   }
 
-  /** As {@link Hart#FLOAT_MODE} has it. x86 cannot round to nearest away from zero. */
+  /**
+   * Returns the value for {@link Hart#FLOAT_MODE}. It is 0 for rounding to nearest away from zero,
+   * which x86 cannot do, and unless FS is dirty.
+   */
   public int floatMode() {
     return (hart.get(Hart.MSTATUS) & FS) == FS && roundingMode() < 4 ? roundingMode() + 1 : 0;
   }

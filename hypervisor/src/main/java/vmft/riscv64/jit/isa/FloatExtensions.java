@@ -182,7 +182,9 @@ final class FloatExtensions {
     return result(wide, number == 0 ? -1 : number == 1 ? least : CONSTANTS[number - 2]);
   }
 
-  /** As FMIN and FMAX, but any NaN makes the result one. */
+  /**
+   * Returns the minimum or maximum as FMIN and FMAX do, except that any NaN makes the result a NaN.
+   */
   private long extreme(boolean least, boolean wide, long a, long b) {
     invalidIf(signals(wide, a) || signals(wide, b));
     double x = value(wide, a);

@@ -13,7 +13,7 @@ public final class FloatingPoint {
   /** Upper half of a register that holds a single. */
   public static final long BOX = -1L << 32;
 
-  /** The same for one that holds a half. */
+  /** The upper bits of a register that holds a half. */
   public static final long HALF_BOX = -1L << 16;
 
   static final int INEXACT = 1;
@@ -104,7 +104,7 @@ public final class FloatingPoint {
       return sign(roundingError(a, b, r));
     }
 
-    /** As {@link #compareToNearest}, for operands that are singles. */
+    /** Compares as {@link #compareToNearest} does, for operands that are singles. */
     int compareToSingle(float r) {
       return switch (operation) {
         case ADD -> compareSingleSum(x, y, r);

@@ -244,7 +244,7 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
     return rs1 == register || rs2 == register;
   }
 
-  /** As {@link Op#accessSize}, but also for atomics. */
+  /** Returns the {@link Op#accessSize}, which this also knows for atomics. */
   public int accessSize() {
     return op == Op.ATOMIC ? 1 << (word >>> 12 & 7) : op.accessSize();
   }
@@ -314,7 +314,10 @@ public record Instruction(Op op, int rd, int rs1, int rs2, int imm, int length, 
     return decode(word, 4, word);
   }
 
-  /** As {@link #decode(int)}, but instructions of extensions that the hart lacks are illegal. */
+  /**
+   * Decodes a word as {@link #decode(int)} does, but instructions of extensions that the hart lacks
+   * are illegal.
+   */
   public static Instruction decode(int word, boolean extensions, boolean cryptography) {
     Instruction i = decode(word);
     return (extensions || !i.isExtension()) && (cryptography || !i.op.isCryptography())

@@ -16,7 +16,10 @@ public final class Interpreter {
   public enum Next {
     /** The instruction at the new pc, unless an interrupt is due. */
     INSTRUCTION,
-    /** The same, unless the run has to stop there. */
+    /**
+     * The instruction at the new pc comes next, unless an interrupt is due or the run has to stop
+     * there.
+     */
     MAY_STOP,
     /** A trap, unless the run has to stop before it. */
     TRAP,
@@ -26,7 +29,7 @@ public final class Interpreter {
     PAUSE,
     FIRMWARE_CALL,
     HOST_CALL,
-    /** Nothing: the log holds no answer, and the instruction has not retired. */
+    /** The run cannot continue: the log holds no answer, and the instruction has not retired. */
     DIVERGED,
     /** The instruction at the present pc, unless a debugger wants to look first. */
     OBSERVED

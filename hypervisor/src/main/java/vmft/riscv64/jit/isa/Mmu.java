@@ -63,8 +63,8 @@ public final class Mmu {
   private boolean dirty; // whether the page translated last may be written without a walk
 
   /**
-   * By a hash: recent addresses whose access the interpreter had to perform. The next one saves a
-   * translation.
+   * Recent addresses whose access the interpreter had to perform, indexed by a hash. The next
+   * access to one saves a translation.
    */
   private final long[] uncached = new long[1 << UNCACHED_BITS];
 
@@ -229,7 +229,10 @@ public final class Mmu {
     return (allowed & Access.FETCH.permission) != 0;
   }
 
-  /** As {@link #find}, but throws a {@link Trap} instead of returning a fault. */
+  /**
+   * Translates an address as {@link #find} does, but throws a {@link Trap} instead of returning a
+   * fault.
+   */
   private long locate(long virtual, int size, Access type) {
     if (usesTlb && type == Access.STORE) {
       unprotectPage(virtual);
@@ -364,7 +367,8 @@ public final class Mmu {
   }
 
   /**
-   * As {@link #locate}, with one walk for each page of RAM.
+   * Translates the address of one byte in a row as {@link #locate} does, with only one walk for
+   * each page of RAM.
    *
    * @param previous physical address of the byte before, or -1
    */

@@ -55,7 +55,8 @@ public final class AddressSpaces {
   private final Contexts numbers;
   private final Translations translations;
 
-  // By slot. The one that has been out of use longest makes room for a new address space.
+  // These arrays are indexed by slot. The slot that has been out of use longest makes room for a
+  // new address space.
   private final long[] asids = new long[SLOTS];
   private final long[] roots = new long[SLOTS];
   private final long[] lastUsed = new long[SLOTS];
@@ -66,14 +67,14 @@ public final class AddressSpaces {
   private int levels;
   private boolean supervisorSeesLocalPages;
 
-  // By address space and privilege
+  // These arrays are indexed by address space and privilege.
   private final int[] contexts = new int[Hart.TLB_COUNT];
   private final Form[] forms = new Form[Hart.TLB_COUNT];
 
   /** Hashed pages that the present context has run code from. */
   private final BitSet[] fetched = new BitSet[Hart.TLB_COUNT];
 
-  /** By jump cache; null before its first context. */
+  /** The code pages of each jump cache, or null before its first context. */
   private final CodePages[] codePages = new CodePages[Hart.JUMP_CACHE_COUNT];
 
   /** One bit for each. */
@@ -82,7 +83,7 @@ public final class AddressSpaces {
   /** The one that the running code uses, or null. */
   private Window window;
 
-  /** The same for the {@link Hart#PARKED} mode. */
+  /** The window of the {@link Hart#PARKED} mode, or null. */
   private Window parkedWindow;
 
   public AddressSpaces(Hart hart, Ram ram, Observer observer, Contexts contexts, Windows windows) {
@@ -124,8 +125,8 @@ public final class AddressSpaces {
   }
 
   /**
-   * As {@link #select}, if only the mode has changed between user and supervisor. Generated code
-   * may change back and forth until anything else changes.
+   * Selects as {@link #select} does, if only the mode has changed between user and supervisor.
+   * Generated code may then change back and forth until anything else changes.
    */
   public void parkAndSelect() {
     for (int i = 0; i < Hart.SELECTION.length; i++) {
@@ -142,7 +143,7 @@ public final class AddressSpaces {
     window = running;
   }
 
-  /** Has to come before generated code runs. */
+  /** Brings the windows up to date. This has to come before generated code runs. */
   public void settleWindows() {
     hart.set(Hart.WINDOW, settled(window));
     hart.set(Hart.PARKED_WINDOW, settled(parkedWindow));
@@ -186,7 +187,7 @@ public final class AddressSpaces {
     return privilege == Privilege.USER ? 2 + slot : privilege == Privilege.SUPERVISOR ? 1 : 0;
   }
 
-  /** Those of the present context. */
+  /** Returns the code pages of the present context. */
   public CodePages codePages() {
     int own = ownJumpCache();
     if (codePages[own] == null) {
@@ -233,7 +234,7 @@ public final class AddressSpaces {
     return window == null ? Form.CHECKED : window.start == 0 ? Form.LOWER : Form.UPPER;
   }
 
-  /** Of the present window. */
+  /** Returns the account of the present window. */
   public Payoff payoff() {
     return windows.payoff(ownSpace());
   }
@@ -346,7 +347,10 @@ public final class AddressSpaces {
     select();
   }
 
-  /** They may come from another root than the present one. Forgets them if that is unreadable. */
+  /**
+   * Whether the global pages can be compared with the present root, although they may come from
+   * another one. If that root is unreadable, this forgets them.
+   */
   private boolean canCompareGlobalPages(Pmp pmp) {
     long root = roots[slot];
     boolean readable =

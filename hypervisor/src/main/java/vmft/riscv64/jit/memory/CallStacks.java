@@ -11,12 +11,12 @@ public final class CallStacks {
   public static final int FRAME_BYTES = 16;
   static final int STACK_BYTES = 2 << 20;
 
-  /** From the top of a stack that is not selected. */
+  /** The offset, from the top of a stack that is not selected, at which its pointer is saved. */
   public static final int SAVED_POINTER = FRAME_BYTES;
 
   private final Hart hart;
 
-  /** By stack. */
+  /** The context to which each stack belongs. */
   private final int[] contexts = new int[Hart.JUMP_CACHE_COUNT];
 
   private long unknownReturn;

@@ -9,7 +9,7 @@ import java.util.BitSet;
  * jump cache, and each {@code PageLink} checks it.
  */
 public final class CodePages {
-  /** So many pages can have generated code at a time. */
+  /** The most pages that can have generated code at a time. */
   public static final int MAX_PAGES = 32768;
 
   static final int BYTES = MAX_PAGES * Long.BYTES;
@@ -32,7 +32,7 @@ public final class CodePages {
     hart.bytes.put(jumpCache + offsetOf(0), empty);
   }
 
-  /** From the start of the jump cache. */
+  /** Returns the offset of a page's entry from the start of the jump cache. */
   public static int offsetOf(int table) {
     return Hart.JUMP_CACHE_BYTES + table * Long.BYTES;
   }

@@ -4,11 +4,14 @@ import vmft.engine.jit.memory.Window;
 
 /** How generated code reaches memory. A page can have code of each form. */
 public enum Form {
-  /** It looks for each page in the TLB. */
+  /** Code looks for each page in the TLB. */
   CHECKED,
-  /** Through the {@link Window} of a user program, with the lower half of Sv39's addresses. */
+  /**
+   * Code reaches memory through the {@link Window} of a user program, with the lower half of Sv39's
+   * addresses.
+   */
   LOWER,
-  /** Through the supervisor's window, with the upper half. */
+  /** Code reaches memory through the supervisor's window, with the upper half. */
   UPPER;
 
   /** Whether the address belongs to the window. */

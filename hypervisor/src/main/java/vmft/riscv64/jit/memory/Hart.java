@@ -89,19 +89,19 @@ public final class Hart {
   /** Address of the jump cache for the present address space and privilege. */
   public static final int JUMPS = 544;
 
-  /** By base register: host address that a group of accesses has checked. */
+  /** The host address that a group of accesses has checked, for each base register. */
   public static final int GROUPS = 1280;
 
   /**
-   * By base register: the guest page that a loop remembers, the distance from there to the host's
-   * address, and {@code Loop.room}, or 0 if it remembers none.
+   * Three values for each base register: the guest page that a loop remembers, the distance from
+   * there to the host's address, and {@code Loop.room}, which is 0 if it remembers none.
    */
   public static final int PAGES = 1536;
 
-  /** By the flags of MXCSR: a byte with those of RISC-V. */
+  /** A table that converts the flags of MXCSR to a byte with those of RISC-V. */
   public static final int GUEST_FLAGS = 2560;
 
-  /** By rounding mode, 32 bytes each: MXCSR and {@link #FLOAT_MODE}. */
+  /** A table with MXCSR and {@link #FLOAT_MODE} for each rounding mode, in 32 bytes each. */
   public static final int MODES = 2624;
 
   /** The count at which a handler was last entered, and how many were entered at that count. */
@@ -163,7 +163,7 @@ public final class Hart {
   public static final int FETCH_ENTRIES = 4096;
   static final int JUMP_CACHE_BYTES = FETCHES + FETCH_ENTRIES * 32;
 
-  /** Also for supervisor and machine mode. */
+  /** The number of jump caches, including those for supervisor and machine mode. */
   static final int JUMP_CACHE_COUNT = TLB_COUNT / 4 + 2;
 
   private static final int SIZE =
@@ -235,7 +235,7 @@ public final class Hart {
     return (int) (get(JUMPS) - address) + ((int) pc * JUMP_HASH >>> Integer.SIZE - JUMP_BITS) * 32;
   }
 
-  /** The same for its page. */
+  /** Returns the entry of the present jump cache for the page of a virtual address. */
   public int fetchEntry(long pc) {
     return (int) (get(JUMPS) - address) + FETCHES + ((int) (pc >>> 12) & FETCH_ENTRIES - 1) * 32;
   }

@@ -90,7 +90,10 @@ public final class Pmp {
     return lenient ? value : value & ADDRESS_BITS;
   }
 
-  /** Nothing can be writable without being readable. */
+  /**
+   * Returns the configuration that a write leaves. Unless the hart is lenient, nothing can be
+   * writable without being readable.
+   */
   private int legalConfig(long value) {
     int bits = (int) value & 0xff;
     return lenient ? bits : bits & CONFIG_BITS & ((bits & 1) != 0 ? -1 : ~2);

@@ -25,13 +25,13 @@ public final class Tlbs {
   /** One bit for each TLB that has entries. */
   private long used;
 
-  /** The same for those that have to be emptied before their next use. */
+  /** One bit for each TLB that has to be emptied before its next use. */
   private long stale = -1;
 
-  /** The same for those in which a page has become writable since {@link #protectAll}. */
+  /** One bit for each TLB in which a page has become writable since {@link #protectAll}. */
   private long unprotected;
 
-  /** By TLB and hashed host address: pages that may be writable. */
+  /** The pages that may be writable in each TLB, indexed by a hash of their host address. */
   private final BitSet[] writable = new BitSet[Hart.TLB_COUNT];
 
   Tlbs(Hart hart) {

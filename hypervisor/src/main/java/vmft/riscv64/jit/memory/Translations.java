@@ -27,7 +27,7 @@ public final class Translations {
   private static final int ENTRIES = 512;
   private static final int MAX_TABLES = 4096;
 
-  /** So many tables are compared faster than they are walked again. */
+  /** The number of tables up to which comparing them is faster than walking them again. */
   private static final int FEW_TABLES = 64;
 
   /** Instructions that earn the comparison of one more table, and how many can be saved up. */
@@ -41,10 +41,10 @@ public final class Translations {
   }
 
   private static final class Table {
-    /** As they were in RAM; 0 for those that have not been used. */
+    /** The entries as they were in RAM, or 0 for those that have not been used. */
     final long[] entries = new long[ENTRIES];
 
-    /** Null as long as the table has only leaves. */
+    /** The tables below the entries, or null as long as this table has only leaves. */
     Table[] next;
 
     Table next(int index) {
@@ -253,7 +253,7 @@ public final class Translations {
     }
   }
 
-  /** 0 without translation. */
+  /** Returns the number of levels of the page table, or 0 without translation. */
   public static int pageTableLevels(long satp) {
     return switch ((int) (satp >>> 60)) {
       case 8 -> 3;

@@ -60,7 +60,7 @@ class HostMmuTest {
     }
   }
 
-  /** Those of RAM, and the hole after each row of them. */
+  /** Counts the mappings of RAM, and the hole after each row of them. */
   private static int mappingsInLinux() {
     int count = 0;
     boolean inRow = false;
