@@ -111,7 +111,7 @@ final class Amd64Registers implements RegisterFile {
     }
   }
 
-  /** Of a physical register. The state has only a bit for each. */
+  /** Computes the x87 tag of a physical register. The state has only one bit for each. */
   private static int tag(Amd64State state, int register) {
     int at = Amd64State.X87 + 2 * (register - (int) (state.get(Reg.FSW) >> 11) & 7);
     long significand = state.words()[at];

@@ -19,7 +19,7 @@ record GdbMemory(Machine machine, LongUnaryOperator mapping) {
     return new GdbMemory(machine, address -> address);
   }
 
-  /** With the virtual addresses of a hart. */
+  /** Returns the memory by the virtual addresses of a hart. */
   static GdbMemory of(Machine machine, int hart) {
     CpuState state = machine.harts().get(hart);
     return new GdbMemory(machine, address -> state.physical(address, machine.memory()));
@@ -40,7 +40,7 @@ record GdbMemory(Machine machine, LongUnaryOperator mapping) {
     return ranges;
   }
 
-  /** As many of these bytes as there are. */
+  /** Reads as many of these bytes as exist. */
   byte[] read(long address, int length) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     for (AddressRange range : ranges(address, length)) {

@@ -163,7 +163,10 @@ final class GdbPackets {
     return pending;
   }
 
-  /** As {@link #interrupted}, but leaves the interrupt for the next call. */
+  /**
+   * Whether gdb has sent an interrupt. Unlike {@link #interrupted}, this leaves it for the next
+   * call.
+   */
   boolean isInterruptPending() {
     interruptPending = interruptPending || receiveInterrupt();
     return interruptPending;

@@ -68,7 +68,7 @@ record GdbRegisters(RegisterFile file, Machine machine, int hart, CpuState state
         .getLong();
   }
 
-  /** So many bits of these words, the lowest first. */
+  /** Returns the low {@code bits} of these words as bytes, the lowest first. */
   static byte[] toBytes(int bits, long... words) {
     ByteBuffer bytes =
         ByteBuffer.allocate(words.length * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);

@@ -98,7 +98,10 @@ public final class GdbServer {
     return attached && !packets.wasLostInMove() && !machine.poweredOff();
   }
 
-  /** For any thread: the answer of the monitor, unless the copy is moving. */
+  /**
+   * Returns the monitor's answer to a command, or empty while the copy is moving. Any thread may
+   * call this.
+   */
   Optional<String> monitorIfResting(String command) {
     if (!busy.tryLock()) {
       return Optional.empty();
@@ -324,7 +327,7 @@ public final class GdbServer {
     return physicalAddresses ? GdbMemory.physical(machine) : inferior.memory(shown);
   }
 
-  /** As many bytes as there are; gdb asks for the others again. */
+  /** Answers a read of memory with as many bytes as exist. gdb asks for the others again. */
   private String read(String[] arguments) {
     long length = number(arguments[1]);
     int taken = (int) Math.max(0, Math.min(length, GdbPackets.MAX_BYTES / 2));

@@ -23,7 +23,7 @@ final class GdbStops {
 
   private final Set<Long> breakpoints = new TreeSet<>();
 
-  /** As gdb has named them, and the physical memory that they meant then. */
+  /** The watchpoints as gdb has named them, with the physical memory that each meant then. */
   private final Map<Watchpoint, List<Watchpoint>> watchpoints = new LinkedHashMap<>();
 
   static boolean knows(int type) {

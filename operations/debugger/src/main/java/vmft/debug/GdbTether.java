@@ -72,7 +72,7 @@ final class GdbTether implements Tether {
   }
 
   /**
-   * For gdb's thread.
+   * Tells the machine how far the copy has come. gdb's thread calls this.
    *
    * @param until the count up to which the machine runs by itself
    */
@@ -81,7 +81,7 @@ final class GdbTether implements Tether {
     lead = until;
   }
 
-  /** For gdb's thread: lets the machine run without the copy, until {@link #catchUp}. */
+  /** Lets the machine run without the copy, until {@link #catchUp}. gdb's thread calls this. */
   void runFreely() {
     lead = Long.MAX_VALUE;
   }
@@ -90,7 +90,9 @@ final class GdbTether implements Tether {
     return lead == Long.MAX_VALUE || overflowed;
   }
 
-  /** For any thread: whether gdb has stayed in the past of a machine that could not wait. */
+  /**
+   * Whether gdb has stayed in the past of a machine that could not wait. Any thread may call this.
+   */
   boolean hasOverflowed() {
     return overflowed;
   }
@@ -193,7 +195,10 @@ final class GdbTether implements Tether {
             && budget.hasPaidForCheckpoint(elapsed, isFree());
   }
 
-  /** Only right behind a run, before the events at this count. */
+  /**
+   * Takes a checkpoint if one is possible. Call it only right after a run, before the events at
+   * this count.
+   */
   private void keepCheckpoint() {
     if (machine.trapsTaken() == 0 && machine.count() > checkpoints.last().count()) {
       checkpointAt = System.nanoTime();

@@ -27,7 +27,10 @@ final class GrowingLog implements Recording {
   /** Number of entries before the first one that is left. */
   private long forgotten;
 
-  /** Behind the last entry up to which a copy can follow the machine, and behind the last read. */
+  /**
+   * The positions after the last entry up to which a copy can follow the machine, and after the
+   * last read.
+   */
   private long stopEnd;
 
   private long readEnd;

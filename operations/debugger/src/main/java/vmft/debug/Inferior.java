@@ -11,7 +11,7 @@ import vmft.playback.Moment;
 
 /** What gdb looks at: a whole machine, or one process of its Linux. Threads count from 0. */
 interface Inferior {
-  /** In place of a thread. */
+  /** The value that stands for any thread. */
   int ANY = -1;
 
   List<Integer> threads();

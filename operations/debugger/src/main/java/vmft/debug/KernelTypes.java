@@ -32,7 +32,10 @@ final class KernelTypes {
   private static final int UNION = 5;
   private static final int SECTION = 15;
 
-  /** By kind: the bytes that follow a type once, and for each of its items. */
+  /**
+   * The bytes that follow a type once, indexed by its kind. The next array has those for each of
+   * its items.
+   */
   private static final int[] ONCE = {0, 4, 0, 12, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 4, 0, 0, 4, 0, 0};
 
   private static final int[] EACH = {
@@ -47,7 +50,10 @@ final class KernelTypes {
   /** Where each type begins, by its number. */
   private final List<Integer> types = new ArrayList<>(List.of(0));
 
-  /** By "structure.member", and by the name of a variable that each processor has. */
+  /**
+   * The offsets of members, by "structure.member", and of the variables that each processor has, by
+   * their name.
+   */
   private final Map<String, Integer> offsets = new HashMap<>();
 
   private KernelTypes(ByteBuffer bytes, Set<String> structures) {
@@ -69,7 +75,7 @@ final class KernelTypes {
     }
   }
 
-  /** Empty if RAM has no such description. */
+  /** Searches RAM for the kernel's description of its types. Returns empty if there is none. */
   static Optional<KernelTypes> find(GuestMemory memory, Set<String> structures) {
     for (long at = memory.base(); memory.contains(at, HEADER_BYTES); at += Integer.BYTES) {
       if (memory.getLong(at) == START) {
@@ -98,7 +104,7 @@ final class KernelTypes {
     return bytes.getChar(type + 4);
   }
 
-  /** Of a type or a member. */
+  /** Returns the name of a type or a member. */
   private String name(int at) {
     StringBuilder name = new StringBuilder();
     for (int i = names + bytes.getInt(at); bytes.get(i) != 0 && name.length() < 100; i++) {

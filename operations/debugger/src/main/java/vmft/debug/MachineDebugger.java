@@ -23,7 +23,7 @@ import vmft.setup.Engine;
  * connected.
  */
 public final class MachineDebugger implements Tether {
-  /** For a machine that no copy follows closely. */
+  /** The schedule of digests for a machine that no copy follows closely. */
   public static final DigestSchedule DIGESTS = DigestSchedule.every(1 << 25);
 
   private final GdbListener listener;
@@ -32,10 +32,10 @@ public final class MachineDebugger implements Tether {
   /** The {@link GdbTether} of the present gdb. Replaced on the replica's thread. */
   private volatile Tether present;
 
-  /** Null without gdb. */
+  /** The tie to the present gdb, or null without one. */
   private volatile GdbTether tether;
 
-  /** Null unless gdb has its copy. */
+  /** The server for the present gdb, or null unless gdb has its copy. */
   private volatile GdbServer server;
 
   /** The copy, which may outlast a gdb; null for none. Only for gdb's thread. */

@@ -52,7 +52,7 @@ record MachineInferior(Debugger debugger) implements Inferior {
     return backwards(stepping, stops, (hart, watched) -> true);
   }
 
-  /** The same, but only for some of the stops. */
+  /** Moves backwards, and counts only the stops that {@code applies} accepts. */
   Stop backwards(int stepping, DebugStops stops, BackwardSearch.Applies applies)
       throws IOException {
     Stop stop =
@@ -63,7 +63,10 @@ record MachineInferior(Debugger debugger) implements Inferior {
     return stop;
   }
 
-  /** On amd64, gdb expects a watchpoint to stop after the access, in the direction of the move. */
+  /**
+   * Whether the move has to go on past the access. On amd64, gdb expects a watchpoint to stop after
+   * it, in the direction of the move.
+   */
   private boolean passesAccess(Stop stop) {
     return stop.reason() == Reason.WATCHPOINT
         && debugger.machine().architecture() == Architecture.AMD64;

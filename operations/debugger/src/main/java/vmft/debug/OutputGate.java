@@ -42,7 +42,7 @@ final class OutputGate {
   /** {@link OutputTotals#others} behind the last change of a disk that has left. */
   private long diskChangedAt;
 
-  /** Null while the gate is open. */
+  /** The totals up to which outputs may leave, or null while the gate is open. */
   private OutputTotals limit;
 
   /** An open gate. */

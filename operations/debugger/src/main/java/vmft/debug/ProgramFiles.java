@@ -44,7 +44,7 @@ final class ProgramFiles {
   private final String program;
   private final Map<String, Optional<byte[]>> contents = new HashMap<>();
 
-  /** By descriptor. */
+  /** The contents of the open files, indexed by descriptor. */
   private final List<byte[]> open = new ArrayList<>();
 
   ProgramFiles(Optional<Path> disk, Supplier<GdbMemory> memory, byte[] auxiliary) {

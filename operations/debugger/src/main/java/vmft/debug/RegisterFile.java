@@ -29,9 +29,9 @@ interface RegisterFile {
   /** The number of the program counter. Packet {@code g} ends with it. */
   int pc();
 
-  /** Its bytes, the lowest first. */
+  /** Returns the bytes of a register, the lowest first. */
   byte[] read(int number, Machine machine, int hart, CpuState state);
 
-  /** May change the given state. */
+  /** Returns the state after a write to a register. It may change the given state. */
   CpuState write(int number, CpuState state, byte[] value) throws RefusedChange;
 }

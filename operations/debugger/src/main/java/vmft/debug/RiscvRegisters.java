@@ -13,7 +13,7 @@ import vmft.riscv64.RiscvBoard;
 
 /** The registers of a riscv64 hart by the names and numbers that gdb knows. */
 final class RiscvRegisters implements RegisterFile {
-  /** As gdb's target description calls them. */
+  /** The groups of registers, as gdb's target description calls them. */
   enum Feature {
     CPU,
     FPU,

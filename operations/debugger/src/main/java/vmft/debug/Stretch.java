@@ -19,7 +19,7 @@ final class Stretch implements AutoCloseable {
   /** Instructions between two checkpoints of a short recording: some 10 ms. */
   private static final long FIRST_INTERVAL = 1 << 22;
 
-  /** So many intervals may lie between checkpoints on the way to a distant goal. */
+  /** The most intervals between two checkpoints on the way to a distant goal. */
   private static final int MAX_STRIDE = 8;
 
   private static final int MAX_CHECKPOINTS = 400;

@@ -68,7 +68,7 @@ final class Tasks {
     return machine.hart().physical(address, machine.memory());
   }
 
-  /** 0 if nothing is there. */
+  /** Reads 64 bits at a virtual address, or returns 0 if no RAM is there. */
   private long word(long address) {
     long physical = physical(address);
     return machine.memory().contains(physical, Long.BYTES) ? machine.memory().getLong(physical) : 0;
@@ -163,7 +163,7 @@ final class Tasks {
     return (word(word(process, "task_struct.signal"), "signal_struct.flags") & 4) != 0;
   }
 
-  /** As {@code wait} reports it. */
+  /** Returns a process's exit status, as {@code wait} reports it. */
   int exitStatus(long process) {
     return (int) word(word(process, "task_struct.signal"), "signal_struct.group_exit_code");
   }
@@ -179,7 +179,10 @@ final class Tasks {
     return Watchpoint.onChange(physical(process + types.offset("task_struct.mm")), Long.BYTES);
   }
 
-  /** After that: notices when the kernel sets the address at which the program begins. */
+  /**
+   * Returns a watchpoint that notices when the kernel sets the address at which a new program
+   * begins.
+   */
   Watchpoint onEntry(long process) {
     return Watchpoint.onChange(physical(savedAt(process, Reg.RIP)), Long.BYTES);
   }
@@ -216,7 +219,7 @@ final class Tasks {
     return state;
   }
 
-  /** For a thread in the kernel: whether it has asked for that. */
+  /** Whether a thread that is in the kernel has entered it by a system call. */
   boolean isInSystemCall(long task) {
     return saved(task, Reg.SHADOW) >= 0;
   }

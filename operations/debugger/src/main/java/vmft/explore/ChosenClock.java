@@ -12,7 +12,7 @@ import vmft.library.MachineClock;
  * others.
  */
 final class ChosenClock extends MachineClock {
-  /** As on a fast host. */
+  /** The rate of guest time, which is that of a fast host. */
   private static final double TICKS_PER_INSTRUCTION = 0.02;
 
   // Mean number of instructions between two jumps in a run.

@@ -182,7 +182,7 @@ public final class Exploration {
         machine, origin, goal, new Run.Plan(seed, strategy, usualLength, maxDisturbances));
   }
 
-  /** Empty if the run goes well. */
+  /** Runs one seed, and returns how it has failed, or empty if it has not. */
   private Optional<Found> run(Machine machine, long seed, int maxDisturbances) {
     Run run = prepare(machine, seed, maxDisturbances);
     End end = run.toEnd();

@@ -25,7 +25,9 @@ final class Run {
   /** Longest stretch without a look at the console, in instructions. */
   private static final long STRETCH = 10_000_000;
 
-  /** Only at the end of a trace, so that recording adds no stops to a run. */
+  /**
+   * A schedule with a digest only at the end of a trace, so that recording adds no stops to a run.
+   */
   private static final DigestSchedule LAST_DIGEST = DigestSchedule.every(Long.MAX_VALUE);
 
   private static final int SHOWN_LINES = 8;
@@ -131,7 +133,7 @@ final class Run {
     }
   }
 
-  /** Only to a guest that has room, so that none is lost. */
+  /** Sends the next frame if the guest has room for it, so that none is lost. */
   private void sendFrame() {
     if (machine.acceptsFrame()) {
       guest.sendFrame(goal.frames().get(framesSent++));
@@ -181,7 +183,7 @@ final class Run {
     return text.isEmpty() ? () -> false : guest.printed(text);
   }
 
-  /** As {@link #toEnd}, and writes a trace. */
+  /** Runs as {@link #toEnd} does, and writes a trace. */
   End recordToEnd(Path trace) {
     guest.record(trace);
     End end = toEnd();

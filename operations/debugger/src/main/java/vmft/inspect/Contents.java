@@ -100,7 +100,9 @@ final class Contents {
             Spelling.counted(dataBytes, "byte"));
   }
 
-  /** With addresses, in the released wording that scripts read. */
+  /**
+   * Describes a frame with its addresses. Scripts read this wording, so it must stay as released.
+   */
   static String summary(byte[] bytes) {
     Optional<EthernetFrame> parsed = EthernetFrame.parse(bytes);
     if (parsed.isEmpty()) {

@@ -86,7 +86,10 @@ public record Lockstep(ReplayStarter one, ReplayStarter other) {
         (low == 0 ? 0 : memory.getShort(low)) | (high == 0 ? 0 : memory.getShort(high) << 16));
   }
 
-  /** As when code overwrites an instruction that follows directly. */
+  /**
+   * Reports instructions that differ only if they run together, as when code overwrites the
+   * instruction that follows.
+   */
   private static List<String> onlyTogether(Narrowing.Found found) {
     List<String> lines = new ArrayList<>();
     lines.add(

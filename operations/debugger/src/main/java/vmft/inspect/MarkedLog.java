@@ -19,13 +19,13 @@ import vmft.trace.TraceReader;
 
 /** Reads the entries of a trace together with what its marks say about them. Not thread-safe. */
 final class MarkedLog {
-  /** For a time that the trace does not have. */
+  /** The value for a time that the trace does not have. */
   static final long UNKNOWN = -1;
 
   private static final Set<Kind> FREQUENT =
       EnumSet.of(Kind.CLOCK, Kind.PRODUCED, Kind.ACKNOWLEDGED, Kind.RELEASED);
 
-  /** Far more changes of role than a replica sees in years. */
+  /** The most changes of role that are accepted, which is far more than a replica sees in years. */
   private static final int MAX_CHANGES = 100_000;
 
   /** A line of a dump. */
@@ -68,7 +68,10 @@ final class MarkedLog {
       return !asBackup && produced != UNKNOWN && acknowledged != UNKNOWN;
     }
 
-    /** Empty if the trace says nothing. */
+    /**
+     * Describes when the output was acknowledged and released. The text is empty if the trace says
+     * nothing.
+     */
     String text() {
       if (repeated) {
         return "repeated after the takeover";
@@ -116,7 +119,7 @@ final class MarkedLog {
   private final Track released;
   private final Deque<Change> changes = new ArrayDeque<>();
 
-  /** Null if the replica has not taken over. */
+  /** The mark of the takeover, or null if the replica has not taken over. */
   private Mark takeover;
 
   /** End of the outputs that the old primary had reported as released by then. */
@@ -160,7 +163,7 @@ final class MarkedLog {
     return clock.before != null || clock.after != null;
   }
 
-  /** Null after the last one. */
+  /** Returns the next item, or null after the last one. */
   Item next() throws IOException {
     if (ahead == null && entries.hasNext()) {
       ahead = entries.next();
@@ -238,7 +241,7 @@ final class MarkedLog {
     return text("%.2f ms", ticks / 1e4);
   }
 
-  /** For a column of guest time. */
+  /** Formats a guest time for a column. */
   static String seconds(long ticks) {
     return ticks == UNKNOWN ? "-" : text("%.4fs", ticks / 1e7);
   }

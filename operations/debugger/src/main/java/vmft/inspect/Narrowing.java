@@ -110,7 +110,10 @@ public record Narrowing(ReplayStarter one, ReplayStarter other) {
     return lines;
   }
 
-  /** Long device states are shown from the first byte that differs. */
+  /**
+   * Returns a line with two values that differ. Long device states are shown from the first byte
+   * that differs.
+   */
   static String describe(String name, String one, String other) {
     int from = 0;
     int shorter = Math.min(one.length(), other.length());

@@ -26,7 +26,7 @@ import vmft.trace.TraceReader;
  * @param starts finds where replays can start
  */
 public record SlicedReplay(Path trace, Starter starts) {
-  /** More slices than threads, because some take longer. */
+  /** The number of slices for each thread. There are several, because some take longer. */
   private static final int SLICES_PER_THREAD = 4;
 
   /**

@@ -37,7 +37,7 @@ public record TraceDump(PrintWriter out, Form form) {
   public enum Form {
     /** The columns of release 1.1, which scripts read. Changes of role are comments. */
     PLAIN,
-    /** Also guest time, what each output was, and how long it was held. */
+    /** The columns also have guest time, what each output was, and how long it was held. */
     TIMED,
     JSON
   }
@@ -45,7 +45,7 @@ public record TraceDump(PrintWriter out, Form form) {
   private static final String TIME_COLUMN = "%10s ";
   private static final String COLUMNS = "%10s %16s  %-9s  %s";
 
-  /** Longer random data is cut in the columns. */
+  /** The most bytes of random data that the columns show. */
   private static final int MAX_RANDOM_BYTES = 16;
 
   /**

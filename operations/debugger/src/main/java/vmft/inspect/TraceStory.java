@@ -28,7 +28,7 @@ public final class TraceStory {
     private final String name;
     private final MarkedLog log;
 
-    /** Null at the end. */
+    /** The next item, or null at the end. */
     private Item next;
 
     private long repeated;

@@ -22,7 +22,10 @@ class DebuggingGuideTest {
   private static final String PROMPT = "    (gdb) ";
   private static final int MAX_RUNS = 100;
 
-  /** Enough for twenty jobs of a millisecond, except on a host that hangs itself. */
+  /**
+   * The time after which the guest counts as hung. It is enough for twenty jobs of a millisecond,
+   * except on a host that hangs itself.
+   */
   private static final Duration PATIENCE = Duration.ofSeconds(1);
 
   @TempDir private Path folder;

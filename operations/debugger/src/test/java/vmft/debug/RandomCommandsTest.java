@@ -77,7 +77,7 @@ class RandomCommandsTest {
     return file;
   }
 
-  /** For checkpoints; some sessions have to drop many. */
+  /** Returns a seed's memory budget for checkpoints. Some sessions have to drop many. */
   private static long memory(long seed) {
     return new Random(~seed).nextLong(1 << 18, 1 << 24);
   }
@@ -101,7 +101,10 @@ class RandomCommandsTest {
     private final List<String> history = new ArrayList<>();
     private boolean impatient;
 
-    /** With its answer. The next move in its direction passes a watchpoint that it has reported. */
+    /**
+     * The last move with its answer. The next move in its direction passes a watchpoint that it has
+     * reported.
+     */
     private String lastMove = "";
 
     Session(Debugger debugger, StateDigested end, long seed) {
@@ -156,7 +159,10 @@ class RandomCommandsTest {
       return debugger.view().hart().x(isAmd64() ? 4 : 2);
     }
 
-    /** On amd64, a watchpoint stops behind the access, so no movement has to pass one. */
+    /**
+     * Moves there and back. On amd64, a watchpoint stops after the access, so no move has to pass
+     * one.
+     */
     private void thereAndBackOnAmd64(String there, String back) throws IOException {
       int sign = there.equals("bc") ? -1 : 1;
       Position start = debugger.position();

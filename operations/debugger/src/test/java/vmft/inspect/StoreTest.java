@@ -211,7 +211,7 @@ class StoreTest {
     assertThat(StoreEnd.count(files())).isPositive().isEqualTo(end);
   }
 
-  /** Otherwise its host would report it as a good copy. */
+  /** If such a store had an end, its host would report it as a good copy. */
   @Test
   void storeWithoutItsLogHasNoEnd() {
     var unused = storeLargeMachine(new byte[1]);

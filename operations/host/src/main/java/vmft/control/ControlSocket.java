@@ -51,7 +51,10 @@ public final class ControlSocket implements AutoCloseable {
   private static final int MAX_ANSWER_BYTES = 1 << 17;
   private static final String SUFFIX = ".sock";
 
-  /** Instead of a report: the guest's answer to mail in Base64, or why there is none. */
+  /**
+   * An answer that takes the place of a report: the guest's answer to mail in Base64, or why there
+   * is none.
+   */
   private record MailAnswer(String mail, String obstacle) {}
 
   private final Function<ReplicaRequest, ReplicaReport> replica;

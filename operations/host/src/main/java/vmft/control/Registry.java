@@ -38,7 +38,9 @@ public final class Registry implements AutoCloseable {
   /** A host answers in milliseconds, unless it is very busy. */
   private static final Duration VOTE = Duration.ofSeconds(3);
 
-  /** After each change. Each machine adds a millisecond, because its reader looks at all. */
+  /**
+   * The pause after each change. Each machine adds a millisecond, because its reader looks at all.
+   */
   private static final long CHANGE_MILLIS = 100;
 
   /** Limits the wait for a change at a leader that has vanished. */
@@ -52,14 +54,14 @@ public final class Registry implements AutoCloseable {
   private final RaftTestAndSet arbiter;
   private final LinkProbe probe;
 
-  /** By digest. They never change, and each takes about a kilobyte. */
+  /** A cache of blueprints by their digest. They never change, and each takes about a kilobyte. */
   private final Map<String, Blueprint> blueprints;
 
   private final boolean ownsConnections;
 
   private volatile Hosts hosts;
 
-  /** As of the last read of all. */
+  /** The number of machines at the last read of all records. */
   private volatile int machines;
 
   public Registry(Hosts hosts, TlsSettings tls) {
@@ -84,7 +86,8 @@ public final class Registry implements AutoCloseable {
   }
 
   /**
-   * The same connections for a caller that runs no replica. Closing the result leaves them open.
+   * Returns a registry on the same connections, for a caller that runs no replica. Closing it
+   * leaves them open.
    */
   public Registry lend() {
     return new Registry(this);
@@ -102,7 +105,7 @@ public final class Registry implements AutoCloseable {
     return hosts;
   }
 
-  /** For the arbiter, and for the replicas of these hosts. */
+  /** Returns the TLS settings for the arbiter, and for the replicas of these hosts. */
   public TlsSettings tls() {
     return tls;
   }
@@ -120,7 +123,7 @@ public final class Registry implements AutoCloseable {
     return read(TIMEOUT);
   }
 
-  /** As {@link #read()}, for those who can do without the answer. */
+  /** Reads all records within a timeout, for callers that can do without the answer. */
   public Fleet read(Duration timeout) throws IOException {
     Fleet all = fleet(read(Records.EVERYTHING, Integer.MAX_VALUE / 2, timeout));
     machines = all.machines().size();

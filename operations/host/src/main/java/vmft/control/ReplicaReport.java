@@ -61,7 +61,7 @@ public record ReplicaReport(
     warnings = warnings == null ? List.of() : warnings.stream().filter(Objects::nonNull).toList();
   }
 
-  /** The same replica, as another host sees it. */
+  /** Returns this report as another host sees the replica. */
   public ReplicaReport elsewhere() {
     return new ReplicaReport(
         obstacle,
@@ -95,12 +95,14 @@ public record ReplicaReport(
     return process != ELSEWHERE;
   }
 
-  /** Its host. Replicas that can only be on one computer differ in their ports. */
+  /**
+   * Returns the replica's host. Replicas that can only be on one computer differ in their ports.
+   */
   public String place() {
     return address == null ? "process " + process : placeOf(address);
   }
 
-  /** The same of the other replica. */
+  /** Returns the {@link #place} of the other replica. */
   public String partnerPlace() {
     return partner == null ? "its primary" : placeOf(partner);
   }

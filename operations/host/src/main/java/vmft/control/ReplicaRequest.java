@@ -81,9 +81,9 @@ public record ReplicaRequest(Kind kind, String argument) {
     SEND_SNAPSHOT,
     /** Fetch the file of the machine's next guest that the argument describes. */
     STOCK,
-    /** For {@code vmft host}: list or read the files of a machine that does not run. */
+    /** Asks {@code vmft host} to list or read the files of a machine that does not run. */
     FILES,
-    /** For {@code vmft host}: read the log of the console. The argument is the machine's life. */
+    /** Asks {@code vmft host} for the log of the console. The argument is the machine's life. */
     LOGS,
 
     /** Answer the {@code VolumeQuestion} that the argument has in JSON. */
@@ -144,7 +144,7 @@ public record ReplicaRequest(Kind kind, String argument) {
     return head(kind, machine) + " " + Base64.getEncoder().encodeToString(bytes);
   }
 
-  /** Empty if the order is unknown, or for another machine. */
+  /** Parses an order. Returns empty if it is unknown, or for another machine. */
   public static Optional<ReplicaRequest> fromOrder(String order, MachineId machine) {
     int blank = order.lastIndexOf(' ');
     for (Kind kind : ORDERS_WITH_ARGUMENT) {

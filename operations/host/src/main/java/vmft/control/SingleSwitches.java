@@ -43,7 +43,7 @@ public final class SingleSwitches implements AutoCloseable {
   private final Consumer<String> notes;
   private final Map<String, Open> open = new HashMap<>();
 
-  /** By machine, so that each is reported once. */
+  /** The last fault of each machine, so that each is reported once. */
   private final Map<String, String> faults = new HashMap<>();
 
   private record Open(SwitchServer server, GatewayUplink uplink, String ports) {}

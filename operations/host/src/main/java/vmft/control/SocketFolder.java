@@ -33,7 +33,10 @@ public final class SocketFolder {
 
   private SocketFolder() {}
 
-  /** The same for all of a user's processes, whatever their environment. */
+  /**
+   * Returns the folder, which is the same for all of a user's processes, whatever their
+   * environment.
+   */
   private static Path folder() throws IOException {
     return Path.of("/tmp", "vmft-" + user().getName());
   }

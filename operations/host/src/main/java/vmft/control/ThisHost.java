@@ -11,7 +11,7 @@ import vmft.tls.TlsSettings;
 public final class ThisHost {
   private ThisHost() {}
 
-  /** Empty on a computer without a list. */
+  /** Returns the list of hosts, or empty on a computer without one. */
   public static Optional<Hosts> list(TlsSettings tls) {
     return tls.hostsFolder().flatMap(Hosts::read);
   }

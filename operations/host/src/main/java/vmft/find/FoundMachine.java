@@ -16,13 +16,16 @@ import vmft.local.LocalMachine.State;
 
 /** A machine that {@link Machines} has found, as it was then. It need not run. */
 public sealed interface FoundMachine {
-  /** Its name with its hash, which no other machine has. */
+  /** Returns the machine's name with its hash, which no other machine has. */
   String id();
 
   /** The answer of the hosts that manage it. It names no hosts if there are none that run. */
   ListedMachines list();
 
-  /** Its replicas on this computer. The first call may ask them, and wait for a frozen one. */
+  /**
+   * Returns the machine's replicas on this computer. The first call may ask them, and wait for a
+   * frozen one.
+   */
   Supplier<List<ReplicaReport>> here();
 
   default String name() {
@@ -38,7 +41,7 @@ public sealed interface FoundMachine {
     return hasHosts() || !here().get().isEmpty();
   }
 
-  /** Its record and its health; empty unless its hosts have answered. */
+  /** Returns the machine's record and health, or empty unless its hosts have answered. */
   default Optional<Checkup> checkup() {
     return list().checkups().stream().filter(it -> it.machine().name().equals(name())).findFirst();
   }
@@ -81,7 +84,7 @@ public sealed interface FoundMachine {
   record Local(
       String id, ListedMachines list, Supplier<List<ReplicaReport>> here, LocalMachine folder)
       implements FoundMachine {
-    /** Its state while its hosts do not run. */
+    /** Returns the machine's state while its hosts do not run. */
     public Health.Level level() {
       if (folder.isLocked() || !here.get().isEmpty()) {
         return Health.Level.NOT_PROTECTED;

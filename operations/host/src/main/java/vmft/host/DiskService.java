@@ -36,7 +36,10 @@ import vmft.tls.TlsSettings;
 
 /** A disk server. Also when the process ends, it answers requests and makes writes durable. */
 public record DiskService(NbdServer server, Exports exports) implements AutoCloseable {
-  /** Much longer than the client of a live machine needs to connect again. */
+  /**
+   * How long a disk waits for its owner to return. That is much longer than the client of a live
+   * machine needs to connect again.
+   */
   private static final Duration RETURN_OF_OWNER = Duration.ofSeconds(8);
 
   @Override

@@ -23,13 +23,19 @@ import vmft.host.volume.DamageLog;
 final class DiskWatch {
   static final Duration PERIOD = Duration.ofSeconds(3);
 
-  /** Longer than a sync takes on a busy disk. */
+  /** The time after which a disk counts as hung. It is longer than a sync takes on a busy disk. */
   static final Duration HANG = Duration.ofSeconds(10);
 
-  /** With less room, a replica would fail again at once. */
+  /**
+   * The free space below which the disk counts as full. With less, a replica would fail again at
+   * once.
+   */
   private static final long FULL_MIB = 4;
 
-  /** Changes above this concern no machine. */
+  /**
+   * The upper limit of the reported free space. Changes above it matter to no machine, so they need
+   * no report.
+   */
   private static final long MAX_ROOM_MIB = 8192;
 
   private final Path folder;

@@ -23,7 +23,7 @@ final class Journal {
 
   private final Map<String, Watch> watches = new HashMap<>();
 
-  /** Since when the reads contradict what the lines so far say about a host. */
+  /** The time since which the reads contradict what the lines so far say about each host. */
   private final Map<String, Long> differsSince = new HashMap<>();
 
   private final Set<String> toldSilent = new HashSet<>();
@@ -64,7 +64,10 @@ final class Journal {
     return lines;
   }
 
-  /** For a moment, an outage of the arbiter makes hosts look dead, and a new leader alive. */
+  /**
+   * Returns the lines for hosts whose change has lasted. For a moment, an outage of the arbiter
+   * makes hosts look dead, and a new leader makes them look alive.
+   */
   private List<String> changesOfHosts(Fleet fleet, long nanos) {
     differsSince.keySet().removeIf(host -> fleet.host(host).isEmpty());
     toldSilent.removeIf(host -> fleet.host(host).isEmpty());

@@ -36,7 +36,7 @@ public final class Standby implements HostService.Launcher, AutoCloseable {
   /** A replica that has just started needs the processors, and so does a host. */
   private static final Duration AFTER_START = Duration.ofSeconds(8);
 
-  /** For a warm-up, and after one that has failed. */
+  /** The time limit of a warm-up, and the pause after one that has failed. */
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
   private static final double IDLE_PROCESSORS = 0.75;
@@ -50,7 +50,7 @@ public final class Standby implements HostService.Launcher, AutoCloseable {
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(Daemon.threads("standby"));
 
-  /** Null if there is none. */
+  /** The process that is ready, or null. */
   private Process process;
 
   /** What was installed when it started. */
@@ -61,7 +61,7 @@ public final class Standby implements HostService.Launcher, AutoCloseable {
 
   /** Turns the process into the replica of a machine. */
   public record Assignment(String machine, Path log) {
-    /** Empty if the host has ended. */
+    /** Reads the host's assignment. Returns empty if the host has ended. */
     public static Optional<Assignment> read(InputStream host) {
       try {
         DataInputStream in = new DataInputStream(host);
@@ -94,7 +94,7 @@ public final class Standby implements HostService.Launcher, AutoCloseable {
     this.notes = notes;
   }
 
-  /** Until this call, every replica starts cold. */
+  /** Starts to keep a process ready. Until this call, every replica starts cold. */
   public void keepReady() {
     var unused =
         timer.scheduleWithFixedDelay(this::check, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);

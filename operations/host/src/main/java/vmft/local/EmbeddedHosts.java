@@ -195,7 +195,7 @@ public final class EmbeddedHosts implements AutoCloseable {
     }
   }
 
-  /** As the first host sees the arbiter. */
+  /** Returns the arbiter as the first host sees it. */
   public Registry registry() {
     return registry;
   }
@@ -255,7 +255,7 @@ public final class EmbeddedHosts implements AutoCloseable {
     return List.copyOf(replicas);
   }
 
-  /** Also counts those that earlier hosts have started. */
+  /** Whether any replica runs, including those that earlier hosts have started. */
   public boolean hasReplicas() throws IOException {
     return replicas.stream().anyMatch(it -> it.process().isAlive()) || machine.hasReplicas();
   }
@@ -265,7 +265,7 @@ public final class EmbeddedHosts implements AutoCloseable {
     exits.release();
   }
 
-  /** From now on, a record that {@link #registry} has not read ends a {@link #pause}, too. */
+  /** Lets a record that {@link #registry} has not read end a {@link #pause} too, from now on. */
   public void wakeOnChanges() {
     Registry watched = registry;
     Thread thread =
@@ -280,7 +280,7 @@ public final class EmbeddedHosts implements AutoCloseable {
     exits.drainPermits();
   }
 
-  /** For a machine whose folder has been deleted. */
+  /** Kills all replicas, because the machine's folder has been deleted. */
   public void killReplicas() {
     admit(0);
     replicas.forEach(it -> it.process().destroyForcibly());

@@ -59,7 +59,9 @@ public record LocalMachine(String name, Path path) {
       FOREGROUND,
       /** A process in the background runs the hosts. */
       DETACHED,
-      /** It runs the machine without these hosts: {@code vmft run}, or an older release. */
+      /**
+       * The process runs the machine without these hosts: {@code vmft run}, or an older release.
+       */
       OTHER
     }
   }
@@ -68,7 +70,7 @@ public record LocalMachine(String name, Path path) {
   public enum State {
     /** A machine that keeps nothing after its command, so the folders may be deleted then. */
     TEMPORARY,
-    /** The same, and the machine changes the disk image of its guest. */
+    /** A temporary machine that changes the disk image of its guest. */
     TEMPORARY_ON_IMAGE,
     /** A machine that runs, or did until its hosts were killed. */
     STARTED,
@@ -90,7 +92,7 @@ public record LocalMachine(String name, Path path) {
     return UserFolders.data(System.getenv()).resolve("local").toAbsolutePath();
   }
 
-  /** Those of this user that have hosts, by name. */
+  /** Returns this user's machines that have hosts, sorted by name. */
   public static List<LocalMachine> all() {
     try (Stream<Path> folders = Files.list(root())) {
       return folders
@@ -110,7 +112,7 @@ public record LocalMachine(String name, Path path) {
     return volume().exists() || keepsHosts() || owner().isPresent();
   }
 
-  /** Empty unless it exists. */
+  /** Returns the machine's architecture, or empty unless the machine exists. */
   public Optional<Architecture> architecture() {
     return Optional.of(lastArchitecture()).filter(it -> exists());
   }
@@ -142,14 +144,20 @@ public record LocalMachine(String name, Path path) {
     return new LocalVolume(this);
   }
 
-  /** Not in the current folder, which the next guest might copy. */
+  /**
+   * Returns the folder of the logs. It is not in the current folder, which the next guest might
+   * copy.
+   */
   public Path logs() {
     return path.resolve("logs");
   }
 
   // ---- the owner -------------------------------------------------------------------------------
 
-  /** Empty if another process is the owner. Deletes what a killed temporary machine has left. */
+  /**
+   * Takes the machine's lock, and deletes what a killed temporary machine has left. Returns empty
+   * if another process is the owner.
+   */
   public Optional<FolderLock> lock() throws IOException, InterruptedException {
     Optional<FolderLock> lock = FolderLock.take(path, Duration.ofMillis(100));
     if (lock.isPresent()) {
@@ -191,7 +199,7 @@ public record LocalMachine(String name, Path path) {
     return owner().filter(it -> it.kind() != Owner.Kind.OTHER).isPresent();
   }
 
-  /** For a command that needs the machine to itself. */
+  /** Returns the error for a command that needs the machine to itself while it runs. */
   public VmftException isRunning() {
     return VmftException.badInput(
         Program.named("%s is running%s. To end it: ./vmft stop %1$s"),
@@ -222,7 +230,7 @@ public record LocalMachine(String name, Path path) {
     return hostsFolder().resolve(HOSTS.contains(host) ? host : HostService.FIRST_LOCAL);
   }
 
-  /** Empty if the machine has no hosts. */
+  /** Returns the machine's hosts, or empty if it has none. */
   public Optional<Hosts> hosts() {
     return Hosts.read(folderOf(HostService.FIRST_LOCAL));
   }
@@ -277,7 +285,7 @@ public record LocalMachine(String name, Path path) {
     }
   }
 
-  /** Empty if the machine has no hosts. */
+  /** Returns the machine's state, or empty if it has no hosts. */
   public Optional<State> state() {
     return read(hostsFolder().resolve("state"))
         .map(it -> constant(State.values(), it).orElse(State.STARTED));

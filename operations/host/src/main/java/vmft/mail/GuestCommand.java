@@ -31,12 +31,15 @@ public final class GuestCommand {
   /** Bounds a write that a {@link Mailbox} cuts into requests. In Base64, it fits a question. */
   public static final int MAX_WRITE_BYTES = 44 * MAX_DATA_BYTES;
 
-  /** After a failure, writes stay small for this many bytes: a replica of 1.2 takes no others. */
+  /**
+   * The number of bytes for which writes stay small after a failure, because a replica of 1.2 takes
+   * no others.
+   */
   private static final long CAUTIOUS_BYTES = 4 << 20;
 
   private static final int MAX_ERROR_BYTES = 1 << 16;
 
-  /** Longer than any takeover. */
+  /** How long the command waits for the guest, which is longer than any takeover. */
   private static final Duration PATIENCE = Duration.ofSeconds(45);
 
   private static final long RETRY_MILLIS = 50;

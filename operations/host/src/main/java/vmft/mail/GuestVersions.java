@@ -32,7 +32,10 @@ public record GuestVersions(GuestCommand.Route route) {
           .map(it -> it.substring(key.length() + 1));
     }
 
-    /** Of words NAME=VALUE, or of lines with two words. Later ones count. */
+    /**
+     * Parses words NAME=VALUE, or lines with two words. Of two pairs with one name, the later one
+     * counts.
+     */
     private Map<String, String> pairs(Stream<String> words, String separator) {
       Map<String, String> pairs = new LinkedHashMap<>();
       words
@@ -59,7 +62,10 @@ public record GuestVersions(GuestCommand.Route route) {
       return number("version", 0);
     }
 
-    /** Of its version; empty if the update to that is incomplete or has failed. */
+    /**
+     * Returns the digest of the guest's version, or empty if the update to it is incomplete or has
+     * failed.
+     */
     public Optional<String> digest() {
       return all("digest").findFirst();
     }

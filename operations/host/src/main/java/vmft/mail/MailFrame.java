@@ -47,7 +47,7 @@ record MailFrame(long id, boolean more, ByteBuffer part) {
     return frame.putLong(id).putShort((short) request.length).put((byte) 0).put(request).array();
   }
 
-  /** Empty if the frame is too short. */
+  /** Parses a frame. Returns empty if it is too short. */
   static Optional<MailFrame> parse(byte[] frame) {
     if (frame.length < HEADER_BYTES) {
       return Optional.empty();

@@ -32,7 +32,7 @@ public final class Mailbox {
   private final Map<Long, Arrival> waiting = new HashMap<>();
   private final ByteArrayOutputStream nextReport = new ByteArrayOutputStream();
 
-  /** Null before the first one. */
+  /** The guest's last report, or null before the first one. */
   private byte[] report;
 
   private long reportedAt;
@@ -49,7 +49,10 @@ public final class Mailbox {
     this.guest = guest;
   }
 
-  /** Only the mailbox may send such frames: the guest obeys them. */
+  /**
+   * Whether a frame from the network pretends to come from the mailbox. Only the mailbox may send
+   * such frames, because the guest obeys them.
+   */
   public static boolean isForged(byte[] frameFromNetwork) {
     return MailFrame.isFromMailbox(frameFromNetwork);
   }

@@ -115,12 +115,12 @@ public record ServicesReport(
               Long.parseLong(number), images, first.apply(UPDATE_RUNS), first.apply(UPDATE_FAILED));
     }
 
-    /** In the form of {@link vmft.host.records.Setting#SERVICES}. */
+    /** Returns the images in the form of {@link vmft.host.records.Setting#SERVICES}. */
     public String imageNames() {
       return images.entrySet().stream().map(Object::toString).collect(Collectors.joining(" "));
     }
 
-    /** Empty before the first update. */
+    /** Describes the last update, or returns empty before the first. */
     public Optional<String> sentence() {
       if (updating != null) {
         return Optional.of(
@@ -225,7 +225,7 @@ public record ServicesReport(
         .map(it -> it.sentence() + (isVolumeFull() ? ", and " + volumeSentence() : ""));
   }
 
-  /** The same, or that the guest has stopped reporting. */
+  /** Returns the {@link #problem}, or that the guest has stopped reporting. */
   public Optional<String> outage() {
     return isStale() ? Optional.of(lines().get(0)) : problem();
   }
@@ -249,7 +249,7 @@ public record ServicesReport(
     return services.stream().filter(Service::isPending).findFirst().map(Service::sentence);
   }
 
-  /** For {@code vmft status}. */
+  /** Returns the lines for {@code vmft status}. */
   public List<String> lines() {
     if (isStale()) {
       return List.of(

@@ -30,7 +30,7 @@ public record StartWatch(long steadyMillis) {
     return Arrays.equals(route.exchange(request.array()), answer(true));
   }
 
-  /** Empty for other requests. */
+  /** Parses a request. Returns empty for one of another kind. */
   static Optional<StartWatch> parse(byte[] request) {
     ByteBuffer bytes = ByteBuffer.wrap(request).order(ByteOrder.LITTLE_ENDIAN);
     return request.length == BYTES && request[0] == KIND

@@ -13,7 +13,7 @@ import vmft.host.decisions.HostSummary;
  * @param overview of a list of hosts
  */
 public record PictureData(long time, String title, List<Machine> machines, Overview overview) {
-  /** Without a list of hosts. */
+  /** Creates the data for a computer without a list of hosts. */
   public PictureData(long time, String title, List<Machine> machines) {
     this(time, title, machines, null);
   }

@@ -19,7 +19,7 @@ final class Deaths implements Watchdog.Listener {
   /** Asks the primary for its report; must not block. */
   private volatile Supplier<CompletableFuture<ReplicaReport>> primary = CompletableFuture::new;
 
-  /** Null before the first death. */
+  /** The last death, or null before the first. */
   private volatile GuestDeath last;
 
   /**
@@ -78,7 +78,9 @@ final class Deaths implements Watchdog.Listener {
     }
   }
 
-  /** Null if the guest has never died since the hosts have started it. */
+  /**
+   * Returns the last death, or null if the guest has never died since the hosts have started it.
+   */
   GuestDeath last() {
     return last;
   }

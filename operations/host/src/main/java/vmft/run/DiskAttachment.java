@@ -30,7 +30,9 @@ public interface DiskAttachment extends AutoCloseable {
   /** Lets a volume note that it is current in a term. Blocks. */
   default void onCurrentIn(long term) throws IOException {}
 
-  /** Empty unless the disk is a volume; for any thread. */
+  /**
+   * Returns the volume's report, or empty unless the disk is a volume. Any thread may call this.
+   */
   default Optional<VolumeReport> report() {
     return Optional.empty();
   }
@@ -54,7 +56,8 @@ public interface DiskAttachment extends AutoCloseable {
   }
 
   /**
-   * After {@link vmft.replica.runtime.RunningReplica#shutDown}, makes completed writes durable.
+   * Makes completed writes durable. Call it after {@link
+   * vmft.replica.runtime.RunningReplica#shutDown}.
    *
    * @throws vmft.core.VmftException if that fails; the snapshot must then not be continued
    */

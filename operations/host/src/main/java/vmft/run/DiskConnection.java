@@ -262,7 +262,10 @@ public final class DiskConnection implements DiskAttachment {
     }
   }
 
-  /** Only this client can repeat the answered writes that a server without power has lost. */
+  /**
+   * Flushes the disk, and waits for the answer. Only this client can repeat the answered writes
+   * that a server without power has lost.
+   */
   private void flush() {
     CompletableFuture<NbdError> answer = new CompletableFuture<>();
     client.flush(answer::complete);

@@ -229,7 +229,7 @@ public record MachineOffer(
     }
   }
 
-  /** Its text may end up in a terminal, so it must not contain control sequences. */
+  /** Whether an offer has no control characters. Its text may end up in a terminal. */
   static boolean isPrintable(String json) {
     try (JsonParser tokens = Json.MAPPER.createParser(json)) {
       while (tokens.nextToken() != null) {

@@ -42,7 +42,7 @@ public record Network(
     this(cable, unplug, gateways, Optional.empty());
   }
 
-  /** The same cable, for a guest that needs this address. */
+  /** Returns this cable for a guest that needs this address. */
   public Network expecting(Optional<GuestAddress> needed) {
     return new Network(cable, unplug, gateways, needed);
   }

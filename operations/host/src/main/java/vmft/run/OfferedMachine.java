@@ -46,8 +46,8 @@ public record OfferedMachine(
   static final String STATUS = "status";
 
   /**
-   * The same as a long poll: a protected replica answers when it loses protection, or after {@link
-   * #WATCH}.
+   * The question for a {@link ReplicaReport} as a long poll: a protected replica answers when it
+   * loses protection, or after {@link #WATCH}.
    */
   static final String CHANGE = "change";
 
@@ -147,7 +147,7 @@ public record OfferedMachine(
   }
 
   /**
-   * The same machine for a host with a separate disk.
+   * Returns this machine for a host with a separate disk.
    *
    * @param disk as in {@code --disk}
    * @throws IllegalArgumentException with one line if that is no remote disk

@@ -29,7 +29,7 @@ public final class Ports {
     return free(host, FIRST_REPLICA, REPLICAS, ThreadLocalRandom.current().nextInt(REPLICAS));
   }
 
-  /** The same for a replica's console or volume. */
+  /** Returns any free port for a replica's console or volume. */
   public static HostAndPort forService(String host) {
     return free(
         host, FIRST_SERVICE, 2 * REPLICAS, ThreadLocalRandom.current().nextInt(2 * REPLICAS));

@@ -24,7 +24,7 @@ public record PreparedMachine(
     Services services,
     Checkpoint at) {
 
-  /** The same machine after a snapshot has been restored. */
+  /** Returns this machine after a snapshot has been restored. */
   public PreparedMachine at(Checkpoint restored) {
     return new PreparedMachine(machine, self, guestFiles, disk, services, restored);
   }

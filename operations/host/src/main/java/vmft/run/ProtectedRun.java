@@ -58,7 +58,8 @@ public record ProtectedRun(ReplicaSetup setup, ProtocolSettings settings) {
   }
 
   /**
-   * For a later replica of the same process, which must not replace the trace of an earlier one.
+   * Returns the run for a later replica of the same process, which must not replace the trace of an
+   * earlier one.
    *
    * @param number of that replica, from 1
    */

@@ -15,7 +15,7 @@ import vmft.replay.RunLoop;
  * before clients wait for it.
  */
 public final class Rehearsal {
-  /** Enough for Linux to start its first processes. */
+  /** The longest rehearsal, which is enough for Linux to start its first processes. */
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The rehearsal ends once the guest has been idle for this long in total. */

@@ -61,7 +61,9 @@ import vmft.trace.TraceException;
  * Answers {@code vmft status} and other commands about one replica, and questions of other hosts.
  */
 public final class ReplicaControl implements Responder, AutoCloseable {
-  /** Longer than a change takes while the arbiter answers. */
+  /**
+   * The timeout of a planned change. It is longer than a change takes while the arbiter answers.
+   */
   private static final long CHANGE_SECONDS = 10;
 
   private static final long POLL_MILLIS = 2;
@@ -79,7 +81,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
 
   final Deaths deaths;
 
-  /** Null before {@link #serve}. */
+  /** The replica, or null before {@link #serve}. */
   private volatile RunningReplica replica;
 
   private volatile Runnable look = () -> {};

@@ -49,7 +49,7 @@ public record ReplicaSetup(
   public enum Audience {
     /** Gets one line for each change of protection. */
     OPERATOR,
-    /** Also gets every step of a failover. */
+    /** An operator who also gets every step of a failover. */
     VERBOSE_OPERATOR,
     /** {@code vmft host}, which logs the lines for an operator and supervises this process. */
     HOST,

@@ -34,7 +34,10 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
   private final boolean forPrograms;
   private final boolean verbose;
 
-  /** More than a machine reports in hours. What a stuck terminal cannot take is dropped. */
+  /**
+   * The most lines that may wait, which is more than a machine reports in hours. What a stuck
+   * terminal cannot take is dropped.
+   */
   private static final int MAX_WAITING = 1000;
 
   /** Reports everything, so that neither guest nor takeover ever waits for the terminal. */

@@ -44,7 +44,9 @@ public final class TakeoverRehearsal {
   private static final String GUEST = "kv";
   private static final int TAKEOVERS = 2;
 
-  /** After each takeover. Together they are enough for Java's first compiler. */
+  /**
+   * The number of answers after each takeover. Together they are enough for Java's first compiler.
+   */
   private static final int ANSWERS = 300;
 
   private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -84,7 +84,10 @@ public final class Tracing implements AutoCloseable {
     return checkpoints.andThen(entry -> writer.append(entry));
   }
 
-  /** On another thread, because a backup starts its trace while the primary waits for it. */
+  /**
+   * Keeps the guest's files for the trace. It works on another thread, because a backup starts its
+   * trace while the primary waits for it.
+   */
   private void keepGuest(MachineIdentity identity, GuestFiles all) {
     if (isGuestKept || !MachineConfig.isOfThisBoard(identity.configuration())) {
       return; // only the primary's release knows the configuration of another board
@@ -187,7 +190,7 @@ public final class Tracing implements AutoCloseable {
     }
   }
 
-  /** Null without a trace. */
+  /** Returns the trace's path, or null without a trace. */
   public Path path() {
     return path;
   }

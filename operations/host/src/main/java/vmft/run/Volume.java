@@ -172,7 +172,10 @@ public final class Volume implements DiskAttachment {
     return new RemoteDisk(RemoteDisk.Use.SEPARATE, bytes, true, NAME);
   }
 
-  /** For a volume that joins: this precedes its first change, and may create the image's folder. */
+  /**
+   * Makes a joining volume wait for a clearance before its first change. The clearance may create
+   * the image's folder.
+   */
   public Volume after(Clearance clearance) {
     image.createAfter(clearance);
     return this;

@@ -18,7 +18,7 @@ final class VolumeImage implements BlockStore {
   private final ProgressFile progress;
   private final long bytes;
 
-  /** Null until the first request of a joining backup. */
+  /** The image's upkeep, or null until the first request of a joining backup. */
   private volatile Upkeep upkeep;
 
   private Clearance clearance = Clearance.NONE;
@@ -51,7 +51,7 @@ final class VolumeImage implements BlockStore {
     clearance = first;
   }
 
-  /** Empty while the files are left alone. */
+  /** Returns the image's upkeep, or empty while the files are left alone. */
   Optional<Upkeep> upkeep() {
     return Optional.ofNullable(upkeep);
   }

@@ -34,7 +34,7 @@ public final class VolumeJoin implements CopyingDiskLink.Copier {
   private final Path folder;
   private final ReplacedBlocks replaced;
 
-  /** Null unless the live replica has an older release. */
+  /** The view of the live replica's volume, or null unless that replica has an older release. */
   private final RemoteStore view;
 
   private final ImageCopy copy;

@@ -28,11 +28,11 @@ public record MachineEvent(long millis, Kind kind, String machine, String text) 
     SILENT,
     /** The machine has booted again, so what it had in memory is gone. */
     RESTARTED,
-    /** Its guest has powered off. */
+    /** The machine's guest has powered off. */
     OFF,
     /** An operator has stopped it. */
     STOPPED,
-    /** Its guest's kernel has panicked, or the guest has fallen silent. */
+    /** The guest's kernel has panicked, or the guest has fallen silent. */
     DIED,
     /** A service has failed, is unhealthy or has been restarted, or the guest is silent. */
     DOWN,

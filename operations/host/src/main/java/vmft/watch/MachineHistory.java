@@ -42,10 +42,10 @@ public final class MachineHistory {
 
   private final ServiceAlarms alarms = new ServiceAlarms();
 
-  /** By host. */
+  /** The findings of each host. */
   private final Map<String, List<Finding>> findings = new TreeMap<>();
 
-  /** Null before the first one. */
+  /** The last report, or null before the first one. */
   private MachineReport last;
 
   /** The message that no replica answers; null while one does. */
@@ -114,7 +114,7 @@ public final class MachineHistory {
   }
 
   /**
-   * The same for a machine that the arbiter knows.
+   * Updates the history of a machine that the arbiter knows, and returns the new events.
    *
    * @param lasting whether a silence has lasted long enough to be reported
    */
@@ -237,7 +237,7 @@ public final class MachineHistory {
     return checkup != null && checkup.health().level() == Health.Level.STOPPED;
   }
 
-  /** Empty unless the arbiter knows the machine. */
+  /** Returns the machine's architecture, or empty unless the arbiter knows the machine. */
   Optional<String> architecture() {
     return Optional.ofNullable(checkup)
         .flatMap(it -> it.machine().blueprint())
@@ -381,7 +381,7 @@ public final class MachineHistory {
     return last.pause().map(pause -> pause + " ").orElse("") + last.protection();
   }
 
-  /** Oldest first. */
+  /** Returns the events, oldest first. */
   public List<MachineEvent> events() {
     return List.copyOf(events);
   }
@@ -408,7 +408,7 @@ public final class MachineHistory {
         .orElse(checkup.machine().holder().host());
   }
 
-  /** The same for the replica that a backup follows. */
+  /** Returns the name of the host of the replica that a backup follows, or else its address. */
   String hostOfPrimary(ReplicaReport backup) {
     return checkup == null ? backup.partnerPlace() : checkup.machine().holder().host();
   }

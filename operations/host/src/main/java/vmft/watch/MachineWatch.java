@@ -52,7 +52,9 @@ import vmft.watch.WatchPages.Page;
 public final class MachineWatch implements AutoCloseable {
   private static final long PERIOD_MILLIS = 250;
 
-  /** With a list of hosts, each of them asks every replica. */
+  /**
+   * The interval between two questions with a list of hosts, where each host asks every replica.
+   */
   private static final long LISTED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long RECORDS_MILLIS = 1_000;
@@ -69,13 +71,18 @@ public final class MachineWatch implements AutoCloseable {
   /** A replica that is silent for this long is lost; even a very busy host answers sooner. */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** After a run on one computer has ended. With a list of hosts, the arbiter decides. */
+  /**
+   * The time after which an ended run on one computer is forgotten. With a list of hosts, the
+   * arbiter decides that.
+   */
   private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** Longer than an election of the arbiter. */
+  /**
+   * How long a read of the arbiter counts as fresh. That is longer than an election of the arbiter.
+   */
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(8);
 
-  /** Until the records and all reports show the same term. */
+  /** The time that a hand-over takes until the records and all reports show the same term. */
   private static final long HAND_OVER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** Bounds threads. More replicas than this wait for their turn. */
@@ -93,12 +100,12 @@ public final class MachineWatch implements AutoCloseable {
       new ThreadPoolExecutor(
           0, MAX_QUESTIONS, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), threads);
 
-  /** By socket or, on another host, by address. Guarded by this, like the machines. */
+  /** The sources, by socket or, on another host, by address. Guarded by this, like the machines. */
   private final Map<Object, Source> sources = new HashMap<>();
 
   private final Map<String, Watched> machines = new TreeMap<>();
 
-  /** Those that the arbiter knows. */
+  /** The machines that the arbiter knows. */
   private final Map<String, Watched> listedMachines = new TreeMap<>();
 
   /** Why the last poll failed; empty if it succeeded. */
@@ -167,7 +174,7 @@ public final class MachineWatch implements AutoCloseable {
   private static final class Watched {
     final MachineHistory history;
 
-    /** Those that its history has seen, by host. */
+    /** The findings that the machine's history has seen, by host. */
     final Map<String, List<Finding>> findings = new HashMap<>();
 
     long heardNanos;

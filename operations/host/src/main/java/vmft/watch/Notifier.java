@@ -14,7 +14,7 @@ import vmft.core.Daemon;
 
 /** Runs the operator's command for each event, one after the other, so that messages keep order. */
 public final class Notifier implements Consumer<MachineEvent>, AutoCloseable {
-  /** More events than a failure of all hosts causes. */
+  /** The most events that may wait, which is more than a failure of all hosts causes. */
   private static final int MAX_WAITING = 100;
 
   /** A mail server may take some seconds. A command that hangs must not stop later alarms. */

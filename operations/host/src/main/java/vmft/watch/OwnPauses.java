@@ -7,10 +7,10 @@ import java.util.concurrent.TimeUnit;
  * silent. Times are monotonic nanoseconds. Not thread-safe.
  */
 final class OwnPauses {
-  /** After a shorter pause, no replica counts as silent yet. */
+  /** The shortest pause that matters. After a shorter one, no replica counts as silent yet. */
   private static final long PAUSE = TimeUnit.SECONDS.toNanos(4);
 
-  /** Until the arbiter and the replicas have answered again. */
+  /** The time after a pause until the arbiter and the replicas have answered again. */
   private static final long CATCH_UP = TimeUnit.SECONDS.toNanos(3);
 
   private long lastTick;

@@ -23,7 +23,7 @@ public final class WatchPages {
    * @param status of HTTP, such as {@code 200 OK}
    */
   public record Page(String status, String type, String text) {
-    /** For people and scripts. */
+    /** Returns a page of plain text, for people and scripts. */
     public static Page text(String status, String text) {
       return new Page(status, "text/plain", text);
     }

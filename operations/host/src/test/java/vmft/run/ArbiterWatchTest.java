@@ -12,7 +12,7 @@ import vmft.event.Event;
 import vmft.tas.raft.ArbiterGroup;
 
 class ArbiterWatchTest {
-  /** Nothing listens on ports 1 and 2. */
+  /** A group with two dead members, because nothing listens on ports 1 and 2. */
   private static final String GROUP = "t1=127.0.0.1:%d,t2=127.0.0.1:1,t3=127.0.0.1:2";
 
   private final List<Event> events = new ArrayList<>();

@@ -29,7 +29,7 @@ public record Application(
    */
   public record Port(
       Optional<String> host, int published, String service, int target, String protocol) {
-    /** As {@code --publish} takes it. */
+    /** Returns the port as {@code --publish} takes it. */
     public String publication() {
       return host.map(it -> it + ":").orElse("") + published + ":" + published + "/" + protocol;
     }

@@ -24,9 +24,9 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
     DEFAULT,
     /** The machine becomes riscv64, which can translate. */
     PREFERRED,
-    /** It stays. */
+    /** The machine keeps its architecture. */
     FIXED,
-    /** It stays, but the operator may move the machine. */
+    /** The machine keeps its architecture, but the operator may move it to another. */
     KEPT
   }
 
@@ -134,7 +134,7 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
   }
 
   /**
-   * For the operator.
+   * Returns the line that explains the choice to the operator.
    *
    * @param translates whether a service runs translated
    * @param allHaveAmd64 whether each service could have an image for amd64

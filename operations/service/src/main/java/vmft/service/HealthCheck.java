@@ -57,7 +57,7 @@ public record HealthCheck(
     return own.isZero() || own.isNegative() ? other : own;
   }
 
-  /** Empty if there is no check. */
+  /** Returns the check's command, which is empty if there is no check. */
   public List<String> command() {
     if (test.isEmpty() || test.get(0).equals("NONE")) {
       return List.of();

@@ -51,7 +51,7 @@ public record Lifecycle(
 
   /** Whether a service that has ended starts again. */
   public enum Restart {
-    /** After a failure, except in {@code vmft run}. */
+    /** The service restarts after a failure, except in {@code vmft run}. */
     DEFAULT,
     NO,
     ON_FAILURE,

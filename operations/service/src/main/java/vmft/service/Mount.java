@@ -107,7 +107,8 @@ public sealed interface Mount {
   }
 
   /**
-   * The same for a path that need not be a target. The guest's scripts write it into JSON as it is.
+   * Returns the normal form of a path that need not be a target. The guest's scripts write it into
+   * JSON as it is.
    */
   static String requirePath(String path) {
     if (!path.matches("/[^\\p{Cntrl}\"\\\\]{0,1000}")) {

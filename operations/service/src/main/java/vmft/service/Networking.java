@@ -41,7 +41,7 @@ public record Networking(
           List.of(),
           Optional.empty());
 
-  /** That of a machine's only service if it has an address of its own. */
+  /** The networking of a machine's only service, if it has an address of its own. */
   public static final Networking ALONE =
       new Networking(
           Map.of("default", List.of()),

@@ -8,8 +8,9 @@ public enum Processor {
   AMD64;
 
   /**
-   * For {@code up} and {@code status}. The range is that of small HTTP servers in Go, Python and
-   * Node.js, with qemu-user 10.0. box64 is faster, but cannot run Go or Node.js.
+   * What {@code up} and {@code status} say about a translated service. The range is that of small
+   * HTTP servers in Go, Python and Node.js, with qemu-user 10.0. box64 is faster, but cannot run Go
+   * or Node.js.
    */
   public static final String TRANSLATED =
       "translated from amd64, 5 to 20 times slower than riscv64";
@@ -22,7 +23,7 @@ public enum Processor {
     return "linux/" + this;
   }
 
-  /** As Docker and Debian call it. */
+  /** Returns the architecture's name, as Docker and Debian spell it. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

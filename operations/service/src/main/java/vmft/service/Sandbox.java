@@ -33,7 +33,8 @@ public record Sandbox(
   public static final long MAX_OPEN_FILES = 1 << 20;
 
   /**
-   * With Docker's capabilities except MKNOD. sshd needs AUDIT_WRITE to give a client a terminal.
+   * The default sandbox, with Docker's capabilities except MKNOD. sshd needs AUDIT_WRITE to give a
+   * client a terminal.
    */
   public static final Sandbox USUAL =
       new Sandbox(

@@ -28,7 +28,7 @@ public final class ThreadLoop implements EventLoop, AutoCloseable {
     crash = new CompletableFuture<>();
   }
 
-  /** The same loop with other threads for its jobs. Closing either ends both. */
+  /** Creates a view of a loop with other threads for its jobs. Closing either ends both. */
   public ThreadLoop(ThreadLoop shared, ExecutorService workers) {
     this.thread = shared.thread;
     this.workers = workers;
@@ -40,7 +40,7 @@ public final class ThreadLoop implements EventLoop, AutoCloseable {
     return System.nanoTime();
   }
 
-  /** For any thread. */
+  /** Schedules a step after a delay. Any thread may call this. */
   @Override
   public void after(Duration delay, Runnable step) {
     try {

@@ -16,7 +16,10 @@ import vmft.engine.jit.memory.WindowRules;
  * crash it again. A kill or a power cut leaves no evidence, and changes nothing.
  */
 public final class CrashWatch {
-  /** And a host's name. Names the files to which its last JVM would write its report. */
+  /**
+   * The start of the name of a file, which a host's name completes. The file lists where that
+   * host's last JVM would write its crash report.
+   */
   private static final String REPORTS = "crash-report-";
 
   /** Holds the evidence. */
@@ -37,7 +40,8 @@ public final class CrashWatch {
   }
 
   /**
-   * For the process that has just locked the machine's folder, before it creates a machine.
+   * Looks for evidence of a crash, and notes where this JVM would report its own. The process that
+   * has just locked the machine's folder calls this before it creates a machine.
    *
    * @return what to tell the operator, if windows are off
    */
@@ -56,7 +60,7 @@ public final class CrashWatch {
         });
   }
 
-  /** For the parent of a replica's process. */
+  /** Records it if a replica's process dies of SIGSEGV. The parent of that process calls this. */
   public void watch(Process replica) {
     var unused =
         replica
@@ -107,7 +111,10 @@ public final class CrashWatch {
     }
   }
 
-  /** Not synced, because a power cut may lose it or fill it with zeros without harm. */
+  /**
+   * Writes a file without a sync, because a power cut may lose it or fill it with zeros without
+   * harm.
+   */
   private static void write(Path file, String text) {
     try {
       Files.writeString(file, text + "\n");

@@ -23,7 +23,7 @@ final class EarlyRestore implements AutoCloseable {
     return CompletableFuture.completedFuture(Optional.empty());
   }
 
-  /** At most once. It does nothing without a store. */
+  /** Starts to restore the last store, if there is one. Call it at most once. */
   void start(MachineFolder folder, TlsSettings tls) {
     try {
       Optional<Blueprint> blueprint = folder.remembered();

@@ -88,7 +88,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   private Optional<GatewayClient> cable = Optional.empty();
   private Optional<ConsoleLog.Writer> log = Optional.empty();
 
-  /** Empty unless the machine is durable. */
+  /** The replica's store, or empty unless the machine is durable. */
   private final Optional<ReplicaStore> store;
 
   /**
@@ -345,7 +345,10 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     return RunningReplica.elected(parts, resumed.get().at(), trace);
   }
 
-  /** On one computer a backup comes at once. Services boot meanwhile, to answer sooner. */
+  /**
+   * Whether the guest waits for its first backup, which on one computer comes at once. Services
+   * boot meanwhile, to answer sooner.
+   */
   private boolean waitsForBackup() {
     return hosts.localFolder().isPresent() && !blueprint.hasServices();
   }

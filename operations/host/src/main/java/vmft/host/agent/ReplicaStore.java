@@ -32,12 +32,15 @@ final class ReplicaStore implements AutoCloseable {
   private static final String LOG_THREAD = "store-log";
   private static final long POLL_MILLIS = 5;
 
-  /** For a checkpoint of a large machine on a slow disk. */
+  /** The time limit for a checkpoint, which allows for a large machine on a slow disk. */
   private static final Duration CHECKPOINT = Duration.ofSeconds(100);
 
   private static final Duration LAST_WRITES = Duration.ofSeconds(5);
 
-  /** After a checkpoint the guest fills its caches again, and needs the processors for that. */
+  /**
+   * The pause after a checkpoint, in which the guest fills its caches again and needs the
+   * processors for that.
+   */
   private static final Duration REFILL = Duration.ofMillis(30);
 
   /** Lets a benchmark show what a longer log costs. */
@@ -53,7 +56,7 @@ final class ReplicaStore implements AutoCloseable {
   private final Durability durability =
       new Durability(() -> use(Store.create(this.parts)), Timing.DEFAULT.stretched(STRETCH));
 
-  /** Null until the machine is known. */
+  /** The parts of the store, or null until the machine is known. */
   private Store.Parts parts;
 
   /** The last one; null before the first. */
@@ -85,7 +88,7 @@ final class ReplicaStore implements AutoCloseable {
     }
   }
 
-  /** For a backup, which gets its first checkpoint when it joins. */
+  /** Prepares the store for a machine. A backup gets its first checkpoint when it joins. */
   void prepareFor(PreparedMachine machine, Clearance clearance) {
     parts =
         new Store.Parts(

@@ -80,7 +80,10 @@ public final class WarmUp {
     }
   }
 
-  /** Half of a first boot's CPU time goes to Java's compilers, and to code that waits for them. */
+  /**
+   * Boots a Linux, so that Java compiles the engine. Half of a first boot's CPU time goes to Java's
+   * compilers, and to code that waits for them.
+   */
   private static void boot(GuestImage linux) {
     try (Machine machine = Engine.JIT.machine(LINUX, linux, null)) {
       Rehearsal.run(machine);

@@ -103,7 +103,7 @@ public record Checkup(
     return backups.values().stream().findFirst();
   }
 
-  /** Those that have answered, the holder first. */
+  /** Returns the reports of the replicas that have answered, the holder first. */
   public Stream<ReplicaReport> replicas() {
     return Stream.concat(holder.stream(), backups.values().stream());
   }
@@ -199,7 +199,9 @@ public record Checkup(
         .toList();
   }
 
-  /** Empty for a machine without a network. */
+  /**
+   * Returns which connections survive the loss of a host, or empty for a machine without a network.
+   */
   public Optional<ConnectionPromise> promise() {
     return machine.described().flatMap(it -> ConnectionPromise.of(it.blueprint()));
   }

@@ -14,7 +14,7 @@ public final class ListedRoute implements GuestCommand.Route {
   private final Registry registry;
   private final String name;
 
-  /** Null after a failure. */
+  /** The address of the live replica, or null after a failure. */
   private volatile HostAndPort live;
 
   public ListedRoute(Registry registry, String name) {

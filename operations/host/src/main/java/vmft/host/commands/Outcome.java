@@ -30,7 +30,7 @@ import vmft.protocol.ReplicaState;
 /** Waits until the hosts have done what a command has asked for, and says how that went. */
 public record Outcome(Registry registry, String name, Consumer<String> progress) {
 
-  /** Between two looks at the replicas, each of which opens connections to them. */
+  /** The interval between two looks at the replicas, each of which opens connections to them. */
   private static final long LOOK_MILLIS = 200;
 
   /** The arbiter's records show each step, but only the replicas can tell why one is missing. */
@@ -39,7 +39,7 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
   /** A busy host needs this long to start a replica, and the next one in turn to try instead. */
   private static final Duration REPLICA = Duration.ofMinutes(2);
 
-  /** So many joins of a second backup may take as long as they need. */
+  /** The number of joins of a second backup that may take as long as they need. */
   private static final int JOINS = 2;
 
   /** Other gaps close within a few repetitions of a host's record, or need an operator. */

@@ -58,7 +58,8 @@ public final class RecentFindings {
     }
     for (Checkup checkup : checkups) {
       String name = checkup.machine().name();
-      // A damaged block ends the protection.
+      // A known damaged block would end the protection. So if the machine is protected, its
+      // replicas no longer know of the damage that was found.
       if (damaged.contains(name) && checkup.health().level() == Health.Level.PROTECTED) {
         lines
             .get(name)

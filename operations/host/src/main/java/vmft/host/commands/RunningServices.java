@@ -45,16 +45,16 @@ public record RunningServices(
     Blueprint blueprint,
     GuestVersions.State state,
     Consumer<String> progress) {
-  /** For a replica to take over, or for a guest to boot. */
+  /** The time in which a replica has to take over, or a guest has to boot. */
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(60);
 
-  /** For each service. The first start of a database can take minutes. */
+  /** The time limit for each service. The first start of a database can take minutes. */
   private static final Duration SERVICE_TIMEOUT = Duration.ofMinutes(10);
 
   private static final long POLL_MILLIS = 100;
 
   /**
-   * Empty unless the machine runs a guest that takes updates.
+   * Connects to a machine's services. Returns empty unless it runs a guest that takes updates.
    *
    * @param waits whether to wait for a replica or a guest that does not answer yet
    */
@@ -207,7 +207,7 @@ public record RunningServices(
     }
   }
 
-  /** Empty unless the guest has reported the new version lately. */
+  /** Returns the guest's report, or empty unless it has reported the new version lately. */
   private Optional<ServicesReport> look() {
     try {
       MachineRecord machine = registry.readMachine(name);

@@ -123,7 +123,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
     folder.useServer(blueprint, copy.id(), own.uri().toString());
   }
 
-  /** It gets its full size when the machine starts. */
+  /** Creates the first copy of a volume. It gets its full size when the machine starts. */
   private void createVolume(Path image, VolumeSetting volume) throws IOException {
     if (sources.volumeContent() == null) {
       if (volume.isRoot()) {

@@ -198,7 +198,10 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
         .toList();
   }
 
-  /** After a failure, the command's own looks at the machine decide. */
+  /**
+   * Waits until the services are steady. It returns false after a failure, and the command's own
+   * looks at the machine then decide.
+   */
   private boolean awaitSteady(Duration time) {
     try {
       return registry.readMachine(name).has(Blueprint::hasServices)

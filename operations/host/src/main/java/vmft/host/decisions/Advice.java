@@ -28,7 +28,9 @@ import vmft.tas.Majority;
  * data without naming it.
  */
 public final class Advice {
-  /** For a caller that does not know on which hosts the service runs. */
+  /**
+   * The advice without a majority, for a caller that does not know on which hosts the service runs.
+   */
   public static final String NO_MAJORITY =
       Program.named(
           "no majority of the hosts answers; ./vmft doctor finds those that are down or cut off");
@@ -36,7 +38,7 @@ public final class Advice {
   private Advice() {}
 
   /**
-   * The same with the likely cause.
+   * Returns the advice without a majority, with the likely cause.
    *
    * @param listening the members whose arbiter accepts connections, as even a starved one does
    */
@@ -89,7 +91,10 @@ public final class Advice {
     };
   }
 
-  /** The same, with what else may help if the arbiter counts on files that this host lacks. */
+  /**
+   * Returns the advice for a wait, with what else may help if the arbiter counts on files that this
+   * host lacks.
+   */
   public static String of(NextStep.Wait wait, MachineRecord machine, Inventory here) {
     return wait.missingFiles(machine, here)
         .flatMap(it -> forMissingFiles(it, machine, here.host()))
@@ -163,7 +168,10 @@ public final class Advice {
         .formatted(machine.name(), String.join(" or ", machine.keepers()));
   }
 
-  /** For a durable machine that no replica runs, and whose stores are on hosts that are down. */
+  /**
+   * Returns the advice for a durable machine that no replica runs, and whose stores are on hosts
+   * that are down.
+   */
   static String storedOn(String name, List<Copy> stores) {
     return Program.named(
             "%s continues from its store on %s. Start that host. If the store is lost, so is the machine's memory: ./vmft up %1$s --new --discard-memory")
@@ -193,8 +201,8 @@ public final class Advice {
   }
 
   /**
-   * For a machine that only these hosts can start. Empty if all of them are down: only then may an
-   * advice give their data up.
+   * Returns the advice for a machine that only these hosts can start. It is empty if all of them
+   * are down, because only then may an advice give their data up.
    */
   static Optional<String> waitsFor(Stream<String> hosts, Fleet fleet, MachineRecord machine) {
     List<String> up = hosts.filter(fleet::isUp).toList();
@@ -217,7 +225,7 @@ public final class Advice {
         .formatted(machine.name(), machine.holder().host());
   }
 
-  /** For a host that has lost one of two current disks. */
+  /** Returns the advice for a host that has lost one of two current disks. */
   private static String otherDisk(MachineRecord machine, String host) {
     List<Copy> others =
         machine.currentCopies().stream().filter(it -> !it.host().equals(host)).toList();
@@ -272,7 +280,7 @@ public final class Advice {
         .formatted(machine.name(), hosts(silent, " or "), Copies.PATIENCE.toSeconds());
   }
 
-  /** For a machine with a current copy that must not start. */
+  /** Returns the advice for a machine with a current copy that must not start. */
   static String olderCopy(MachineRecord machine) {
     List<Copy> furthest = machine.copies().furthest();
     if (furthest.isEmpty() || machine.copies().needOperator()) {
@@ -296,7 +304,7 @@ public final class Advice {
             machine.name(), machine.described().orElseThrow().blueprint().memoryMiB(), obstacle);
   }
 
-  /** For a host that is up. */
+  /** Returns the advice for a host that is up, but has a sick disk. */
   public static String sickDisk(String host, HostDisk disk) {
     return disk.describe(host)
         + (disk.isUnusable()
@@ -304,7 +312,7 @@ public final class Advice {
             : ". Replace it. That host takes replicas only if no other one does, until a week passes without repairs");
   }
 
-  /** For a host that is about to leave. */
+  /** Returns the advice for a host that is about to leave, and alone has a machine's data. */
   public static String keptOnlyOn(String host, String name) {
     return Program.named(
             "%s does not run, and only %s has its data. Before that host goes for good, drain it while"

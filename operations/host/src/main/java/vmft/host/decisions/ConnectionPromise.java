@@ -17,7 +17,7 @@ public enum ConnectionPromise {
     this.sentence = sentence;
   }
 
-  /** Empty for a machine without a network. */
+  /** Returns the promise of a blueprint, or empty for a machine without a network. */
   public static Optional<ConnectionPromise> of(Blueprint blueprint) {
     if (blueprint.usesGateways()) {
       return Optional.of(NEED_THEIR_HOST);

@@ -31,11 +31,11 @@ public enum Duty {
   /** Why a host gives up its replicas. */
   public enum Departure {
     NONE,
-    /** Its disk is sick, and the machine needs one. */
+    /** The host's disk is sick, and the machine needs one. */
     SICK_DISK,
     /** An operator empties it, and waits as long as that takes. */
     DRAINING,
-    /** It shuts down, and kills what has not ended within two minutes. */
+    /** The host shuts down, and kills what has not ended within two minutes. */
     SHUTTING_DOWN
   }
 
@@ -45,10 +45,16 @@ public enum Duty {
   /** A waiting {@code vmft up} joins at once, so a longer wait would bring no backup. */
   private static final Duration INVITED_SUCCESSOR = Duration.ofSeconds(3);
 
-  /** Longer than an election of the arbiter. */
+  /**
+   * How long a replica waits for the arbiter's verdict. That is longer than an election of the
+   * arbiter.
+   */
   private static final Duration VERDICT = Duration.ofSeconds(5);
 
-  /** Without a majority the backup ends first, so that the primary can save the machine. */
+  /**
+   * How long a backup waits without a majority. It ends first, so that the primary can save the
+   * machine.
+   */
   private static final Duration BACKUP_PATIENCE = Duration.ofSeconds(15);
 
   private static final Duration PRIMARY_PATIENCE = Duration.ofSeconds(30);
@@ -129,7 +135,10 @@ public enum Duty {
         || (description.wanted() == Wanted.REMOVED && blueprint.life().equals(life));
   }
 
-  /** Without a spare host the replica stays, because it still protects the machine's memory. */
+  /**
+   * Returns the duty of a replica whose disk is sick. Without a spare host it stays, because it
+   * still protects the machine's memory.
+   */
   private static Duty leavingDisk(Fleet fleet, MachineRecord machine, ReplicaState state) {
     List<String> able =
         fleet.candidates(machine).stream().filter(it -> fleet.isFit(it, machine)).toList();

@@ -52,9 +52,9 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
     NOT_PROTECTED,
     /** The machine runs, but clients get no answers. */
     PAUSED,
-    /** It should run, and no replica answers. */
+    /** The machine should run, and no replica answers. */
     SILENT,
-    /** Its guest has powered off. */
+    /** The machine's guest has powered off. */
     OFF,
     /** An operator has stopped it. */
     STOPPED
@@ -232,7 +232,10 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
     return causes;
   }
 
-  /** For a machine without a live replica: the winner of its term was a backup a moment ago. */
+  /**
+   * Whether a machine without a live replica is in a takeover: the winner of its term was a backup
+   * a moment ago.
+   */
   private static boolean isTakingOver(MachineRecord machine, Evidence seen) {
     return seen.fresh()
         && machine.state() == MachineState.RUNNING
@@ -294,7 +297,10 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
     return fleet.isOneComputer() && !gaps.isEmpty() ? gaps.subList(0, 1) : gaps;
   }
 
-  /** It may be the reason why a host has fallen silent. */
+  /**
+   * Describes a host's sick disk from its last facts. That may be the reason why it has fallen
+   * silent.
+   */
   private static Optional<String> sickness(String host, HostFacts last) {
     return last.disk()
         .filter(HostDisk::isSick)

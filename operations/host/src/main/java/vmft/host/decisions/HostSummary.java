@@ -19,7 +19,7 @@ import vmft.host.records.MachineRecord;
  */
 public record HostSummary(
     String name, String state, long primaries, long backups, String problems) {
-  /** Sorted by name. */
+  /** Returns the summaries of all hosts, sorted by name. */
   public static List<HostSummary> ofAll(Fleet fleet, Set<String> voting) {
     List<MachineRecord> running =
         fleet.machines().values().stream().filter(MachineRecord::hasReplica).toList();

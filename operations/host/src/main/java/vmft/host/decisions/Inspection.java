@@ -122,7 +122,10 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     }
   }
 
-  /** By host. A backup that the primary names may not have heard of its term yet. */
+  /**
+   * Returns the backups that follow the live replica, by host. A backup that the primary names may
+   * not have heard of its term yet.
+   */
   Map<String, Sighting> followers() {
     List<String> named =
         live.status().roster().backups().stream()

@@ -52,7 +52,8 @@ public record Relief(
   private static final Duration SHUTDOWN = Duration.ofSeconds(40);
 
   /**
-   * By then every host's status knows the new backup, and raises no alarm when the old one leaves.
+   * How long the old backup stays after the new one has joined. By then every host's status knows
+   * the new backup, and raises no alarm when the old one leaves.
    */
   private static final Duration OVERLAP = Duration.ofSeconds(3);
 
@@ -96,7 +97,7 @@ public record Relief(
     return Optional.of(Advice.withCauses(what, fleet.obstacles(machine)));
   }
 
-  /** The same with what the live replica knows. */
+  /** Returns why no further backup could join, including what the live replica knows. */
   public Optional<String> obstacle() {
     if (live.roster().joining() || backups().size() > 1) {
       return Optional.empty();
@@ -123,7 +124,8 @@ public record Relief(
   }
 
   /**
-   * For a replica whose {@link Duty} is to leave. One that harms the machine waits for nobody.
+   * Returns the next step of a replica whose {@link Duty} is to leave. One that harms the machine
+   * does not wait.
    *
    * @param shuttingDown for how long its host has been doing that
    */
@@ -151,7 +153,7 @@ public record Relief(
   }
 
   /**
-   * For a replica that stays on its host.
+   * Returns the next step of a replica that stays on its host.
    *
    * @param mayReplace false for a while after each attempt to replace a backup
    */
@@ -221,7 +223,8 @@ public record Relief(
   }
 
   /**
-   * Only then are both copies current, and only then was the last read made after both had joined.
+   * Whether the arbiter has a record of each backup. Only then are both copies current, and was the
+   * last read made after both had joined.
    */
   private boolean areRecorded() {
     return machine.backups().size() == backups().size();

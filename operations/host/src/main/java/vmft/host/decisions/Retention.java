@@ -88,7 +88,8 @@ public record Retention(MachineRecord machine, String host) {
   }
 
   /**
-   * At a new arbiter, a backup that had been replaced may win first, and answer clients until its
+   * Whether another host has continued the machine without having been recorded as its backup. At a
+   * new arbiter, a backup that had been replaced may win first, and answer clients until its
    * successor wins a later term. Neither has a backup's record there.
    */
   private boolean wasTakenOverByStranger() {

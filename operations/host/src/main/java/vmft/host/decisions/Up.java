@@ -363,7 +363,8 @@ public record Up(
   }
 
   /**
-   * Those whose copies a boot on this host would overwrite, and that the operator has not named.
+   * Returns the hosts whose copies a boot on this host would overwrite, and that the operator has
+   * not named.
    *
    * @param own whether this host's copy would count; otherwise a blank one does
    */

@@ -34,7 +34,7 @@ public record UpRequest(
     Set<String> stocked,
     int backups,
     boolean changesArchitecture) {
-  /** As it is typed. */
+  /** Creates a request as the operator types it. */
   public UpRequest(
       Map<Setting, String> given,
       Optional<Blueprint> guest,
@@ -46,7 +46,9 @@ public record UpRequest(
     this(given, guest, detach, anew, discardsMemory, discardedDisks, restores, Set.of(), 0, false);
   }
 
-  /** The same request for a machine that has powered off, after these hosts have got the guest. */
+  /**
+   * Returns this request for a machine that has powered off, after these hosts have got the guest.
+   */
   public UpRequest booting(Set<String> hosts) {
     return new UpRequest(
         given,
@@ -61,7 +63,7 @@ public record UpRequest(
         changesArchitecture);
   }
 
-  /** The same request once the run that {@code --new} meant has been replaced or continued. */
+  /** Returns this request once the run that {@code --new} meant has been replaced or continued. */
   public UpRequest lapsed() {
     return new UpRequest(
         given, guest, detach, false, false, Set.of(), false, Set.of(), backups, false);

@@ -17,7 +17,10 @@ public final class Diagnosis {
   /** A guest's date follows the host of its primary, so it would jump by the difference. */
   private static final long MAX_SKEW_MILLIS = 1000;
 
-  /** Of memory and of disk: enough for one replica of a small Linux. */
+  /**
+   * The least free memory, and the least free disk space, that a host needs. It is enough for one
+   * replica of a small Linux.
+   */
   private static final long MIN_ROOM_MIB = 512;
 
   private static final long MIN_WITNESS_ROOM_MIB = 64;

@@ -49,7 +49,7 @@ public final class Examiner implements AutoCloseable {
   private final Deque<TestPorts> open = new ArrayDeque<>();
 
   /**
-   * It travels as JSON, and so does the {@link HostReport}.
+   * A question to a host. It travels as JSON, and so does the {@link HostReport}.
    *
    * @param opens whether the host should open {@link TestPorts}
    * @param hosts those to reach. Their addresses come from the host's own list.

@@ -53,7 +53,7 @@ public record CopyServer(Neighbours neighbours, Function<String, MachineFolder> 
     implements Responder {
   static final String FINDINGS = "findings";
 
-  /** Of those that a host has, which include the ones that are set aside. */
+  /** The most copies of a host that are considered, including those that are set aside. */
   private static final int MAX_COPIES = 4;
 
   // The names of files in a listing, and their prefixes

@@ -48,7 +48,7 @@ public final class FolderLock implements MachineFiles.Lock {
     }
   }
 
-  /** The same with several attempts, because {@link #isTaken} holds the lock for a moment. */
+  /** Takes the lock with several attempts, because {@link #isTaken} holds it for a moment. */
   public static Optional<FolderLock> take(Path folder, Duration patience)
       throws IOException, InterruptedException {
     Optional<FolderLock> lock = take(folder);

@@ -108,7 +108,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     return found;
   }
 
-  /** Of all machines that have a folder here. */
+  /** Returns the names of all machines that have a folder here. */
   static List<String> names(Hosts hosts) throws IOException {
     return names(ofHost(hosts));
   }
@@ -179,7 +179,7 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     return lastWordsIn(log());
   }
 
-  /** As {@link #lastWords}, for any replica's log. */
+  /** Returns the {@link #lastWords} in any replica's log. */
   public static String lastWordsIn(Path log) {
     try {
       return new String(Files.readAllBytes(log), UTF_8)

@@ -44,14 +44,18 @@ public record Neighbours(Hosts hosts, TlsSettings tls, Supplier<Fleet> fleet) {
   /** A host that is up answers in milliseconds, and the guest waits. */
   private static final Duration REPAIR = Duration.ofSeconds(2);
 
-  /** After this time no further host is asked; a request that takes 10 s makes a disk sick. */
+  /**
+   * The time after which a repair asks no further host. A request that takes 10 s makes a disk
+   * sick.
+   */
   private static final long REPAIR_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   /** A backup that lags gets so long to write the block. */
   private static final long LAG_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
   /**
-   * For a process that seldom reads the arbiter.
+   * Returns neighbours that read the arbiter themselves when needed, for a process that seldom
+   * reads it.
    *
    * @param known serves if the arbiter does not answer
    */

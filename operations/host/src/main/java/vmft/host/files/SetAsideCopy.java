@@ -19,7 +19,10 @@ public record SetAsideCopy(String machine, MachineFolder folder, KeptCopy copy) 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm").withZone(ZoneId.systemDefault());
 
-  /** Those of machines that the arbiter does not know count, too. */
+  /**
+   * Returns all copies that are set aside, including those of machines that the arbiter does not
+   * know.
+   */
   public static List<SetAsideCopy> all(Hosts hosts, Fleet fleet) throws IOException {
     List<SetAsideCopy> found = new ArrayList<>();
     for (String name : MachineFolder.names(hosts)) {

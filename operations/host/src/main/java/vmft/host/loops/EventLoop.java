@@ -11,7 +11,7 @@ public interface EventLoop {
     T call() throws IOException, InterruptedException;
   }
 
-  /** The same without a result. */
+  /** Work that may block, and has no result. */
   @FunctionalInterface
   interface Action {
     void run() throws IOException, InterruptedException;

@@ -11,7 +11,7 @@ final class JoinLimit {
 
   private final int limit;
 
-  /** When each has begun, in monotonic nanoseconds, by machine. */
+  /** The time at which each machine's join has begun, in monotonic nanoseconds. */
   private final Map<String, Long> joining = new HashMap<>();
 
   /** A new backup needs about two cores. With more at once, the arbiter would miss heartbeats. */

@@ -48,7 +48,7 @@ public interface LocalReplica {
   /** Ends the replica as if its host had failed. */
   void end();
 
-  /** Only for a durable machine. */
+  /** Returns the state of the store. The machine must be durable. */
   Durability.Report storeReport();
 
   /** Lets outputs leave without the failed store. Completes once the replica has given it up. */

@@ -26,7 +26,7 @@ import vmft.host.records.Room;
 public interface MachineFiles {
   /** What a folder can hold several of. Each one has an id. */
   enum Item {
-    /** Of the disk. */
+    /** A copy of the machine's disk. */
     COPY,
     STORE,
     /** The memory of a stopped machine. Its id is that of the replica that saved it. */
@@ -61,7 +61,7 @@ public interface MachineFiles {
   /** Returns ids, the newest first. */
   List<String> list(Blueprint blueprint, Item item) throws IOException;
 
-  /** Of the disk. */
+  /** Returns the free space of the host's disk. */
   long freeBytes() throws IOException;
 
   /** What an item takes on the disk. */
@@ -116,7 +116,7 @@ public interface MachineFiles {
   /** Turns the memory that a replica has written into an {@link Item#SAVED}, durably. */
   void commitSave(Blueprint blueprint, String replica) throws IOException;
 
-  /** Only {@link Disposal} calls this and the next method. */
+  /** Deletes an item. Only {@link Disposal} calls this and the next method. */
   void delete(Blueprint blueprint, Item item, String id) throws IOException;
 
   /** Deletes everything of one {@link Blueprint#life}, and forgets its blueprint. */

@@ -32,7 +32,9 @@ public final class Notes {
     onceItLasts(now, operator);
   }
 
-  /** The same for a reason that is told in another way. */
+  /**
+   * Tells a reason that lasts as {@link #onceItLasts(String)} does, but through another consumer.
+   */
   void onceItLasts(String now, Consumer<String> tell) {
     String words = FIGURE.matcher(now).replaceAll("");
     if (!words.equals(reason)) {

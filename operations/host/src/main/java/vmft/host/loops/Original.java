@@ -10,7 +10,7 @@ public interface Original {
   /** Whether the memory is in a file. Otherwise it is in the store, if there is any. */
   boolean hasSavedMemory();
 
-  /** Of its volume or its store. */
+  /** Returns the progress of that host's volume or store. */
   Progress progress(Item item);
 
   /**

@@ -5,8 +5,9 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 
 /**
- * Keeps a replica's volume naming the store or saved memory that fits it. {@code vmft recover} has
- * no arbiter to ask, and a guest that continues with another volume corrupts it.
+ * Records in a replica's volume which store or saved memory belongs to it. {@code vmft recover}
+ * needs that, because it has no arbiter to ask, and a guest that continues with another volume
+ * corrupts it.
  */
 final class VolumeLabel {
   private final EventLoop loop;

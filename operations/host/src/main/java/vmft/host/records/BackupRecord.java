@@ -14,13 +14,13 @@ import vmft.channel.HostAndPort;
  */
 public record BackupRecord(
     String host, Optional<HostAndPort> address, Optional<Copy> copy, String store, String replica) {
-  /** Without an id. */
+  /** Creates a record without the replica's id. */
   public BackupRecord(
       String host, Optional<HostAndPort> address, Optional<Copy> copy, String store) {
     this(host, address, copy, store, "");
   }
 
-  /** Of a machine that is not durable. */
+  /** Creates the record for a machine that is not durable. */
   public BackupRecord(String host, Optional<HostAndPort> address, Optional<Copy> copy) {
     this(host, address, copy, "");
   }

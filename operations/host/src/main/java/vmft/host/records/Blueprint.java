@@ -42,11 +42,16 @@ public record Blueprint(
 
   /** Where a machine keeps what it writes to its disk. */
   public enum Storage {
-    /** Only in the replicas' memory, so it cannot boot again by itself. */
+    /** The machine's data is only in the replicas' memory, so it cannot boot again by itself. */
     MEMORY,
-    /** On a server that fences old replicas, so any host can start it again. */
+    /**
+     * The machine's disk is on a server that fences old replicas, so any host can start it again.
+     */
     SHARED,
-    /** On each replica's host, so only a current {@link Copy} can start it again. */
+    /**
+     * The machine's disk is on each replica's host, so only a current {@link Copy} can start it
+     * again.
+     */
     COPIES
   }
 
@@ -57,7 +62,7 @@ public record Blueprint(
     chosen = Collections.unmodifiableSet(new TreeSet<>(chosen));
   }
 
-  /** Empty unless the text is a blueprint whose settings this release can use. */
+  /** Parses a blueprint. Returns empty unless this release can use its settings. */
   public static Optional<Blueprint> parse(String json) {
     return Json.read(json, Blueprint.class).filter(Blueprint::isValid);
   }
@@ -166,7 +171,7 @@ public record Blueprint(
     return Setting.SEPARATE_DISKS.equals(settings.get(Setting.DISK));
   }
 
-  /** Its address, as in {@code --disk}. */
+  /** Returns the address of the shared disk, as in {@code --disk}. */
   public Optional<String> sharedDisk() {
     return get(Setting.DISK).filter(NbdUri::looksLikeOne);
   }
@@ -183,7 +188,10 @@ public record Blueprint(
     return settings.containsKey(Setting.PUBLISH) && !settings.containsKey(Setting.SWITCH);
   }
 
-  /** The same machine without such a switch, so that every host publishes its ports. */
+  /**
+   * Returns this blueprint without the switch of an older release, so that every host publishes its
+   * ports.
+   */
   public Blueprint withGateways() {
     return settings.containsKey(Setting.PUBLISH) ? with(Setting.SWITCH, null) : this;
   }
@@ -193,7 +201,7 @@ public record Blueprint(
     return settings.containsKey(Setting.LAN);
   }
 
-  /** Empty unless the guest has fixed addresses. */
+  /** Returns the guest's network, or empty unless it has fixed addresses. */
   public Optional<Lan> lan() {
     return get(Setting.LAN)
         .map(Lan::parse)

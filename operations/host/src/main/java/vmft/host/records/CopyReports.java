@@ -34,7 +34,7 @@ public record CopyReports(
     return lastFrom(copy.host()).filter(it -> it.copy().equals(copy) && it.life().equals(life));
   }
 
-  /** Empty if the store is kept. */
+  /** Returns the record of a store's fault, or empty if the store is kept. */
   Optional<StoreRecord> faultOf(Copy store) {
     return stores.stream()
         .filter(it -> it.store().equals(store) && it.state() != State.KEPT)

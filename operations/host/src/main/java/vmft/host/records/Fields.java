@@ -44,7 +44,7 @@ public record Fields(String word, Map<String, String> values) {
     return values.getOrDefault(name, "");
   }
 
-  /** 0 if the field is no number. */
+  /** Returns a field as a number, or 0 if it is none. */
   long number(String name) {
     return NUMBER.matcher(get(name)).matches() ? Long.parseLong(get(name)) : 0;
   }

@@ -12,7 +12,7 @@ import java.util.Objects;
  * @param count of blocks or files
  */
 public record Finding(long millis, String machine, Kind kind, String what, long count) {
-  /** So long does status show a finding, and does it count against the disk. */
+  /** How long status shows a finding, and how long it counts against the disk. */
   public static final Duration RECENT = Duration.ofDays(7);
 
   /** One cause, such as a file from the past, needs many repairs within a short time. */

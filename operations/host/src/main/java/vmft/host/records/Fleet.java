@@ -68,7 +68,7 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
             .anyMatch(it -> it.present().isPresent() && it.links().strays().contains(host));
   }
 
-  /** As the hosts that are up report them. */
+  /** Returns the broken links that the hosts which are up report. */
   public List<BrokenLink> brokenLinks() {
     List<BrokenLink> broken = new ArrayList<>();
     for (HostRecord host : hosts) {
@@ -157,7 +157,7 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     return gateways;
   }
 
-  /** Empty unless the host is a member. */
+  /** Returns a host's fitness for a machine, or empty unless the host is a member. */
   public Optional<Fitness> fitness(String host, MachineRecord machine) {
     return host(host).map(it -> new Fitness(it, machine));
   }
@@ -191,7 +191,7 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     return candidates(machine).stream().filter(it -> !machine.hasReplicaOn(it)).toList();
   }
 
-  /** Those of them that are no last resort. */
+  /** Returns the candidates for a second backup that are no last resort. */
   public List<String> spares(MachineRecord machine) {
     return candidatesForSecond(machine).stream().filter(it -> isFit(it, machine)).toList();
   }

@@ -38,12 +38,12 @@ public sealed interface Holder {
       String store,
       String heir)
       implements Holder {
-    /** The same replica with a store. */
+    /** Returns this holder with a store. */
     public Running storedIn(String id) {
       return new Running(replica, host, address, copies, booted, id, heir);
     }
 
-    /** The same replica after it has saved the machine. */
+    /** Returns this holder after it has saved the machine. */
     public Saved saved() {
       return new Saved(replica, host, copies, store);
     }

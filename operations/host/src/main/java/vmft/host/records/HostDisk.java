@@ -18,7 +18,7 @@ public record HostDisk(String name, State state, long roomMiB, long foundMillis)
   /** What the time of a finding and the longest state take of that. */
   private static final int FOUND_BYTES = 22;
 
-  /** With this much room, no machine's volume or store is about to fill the disk. */
+  /** The free space at which no machine's volume or store is about to fill the disk. */
   public static final long ENOUGH_MIB = 256;
 
   /** Every state but the first makes the disk <em>sick</em>. */
@@ -28,7 +28,7 @@ public record HostDisk(String name, State state, long roomMiB, long foundMillis)
     FAILS("fails or is read-only"),
     HANGS("does not answer"),
 
-    /** It still serves a machine that no other host could. */
+    /** The disk keeps damaging data. It still serves a machine that no other host could. */
     DAMAGES("keeps damaging data");
 
     final String text;
@@ -44,7 +44,7 @@ public record HostDisk(String name, State state, long roomMiB, long foundMillis)
     name = name.length() <= most ? name : "..." + name.substring(name.length() - most + 3);
   }
 
-  /** Without findings. */
+  /** Describes a disk without findings. */
   public HostDisk(String name, State state, long roomMiB) {
     this(name, state, roomMiB, 0);
   }
@@ -63,7 +63,7 @@ public record HostDisk(String name, State state, long roomMiB, long foundMillis)
     return roomMiB < Math.min(ENOUGH_MIB, Room.neededBy(machine, Long.MAX_VALUE) >> 20);
   }
 
-  /** For example "the disk /data of a is full". */
+  /** Describes the disk's trouble, such as "the disk /data of a is full". */
   public String describe(String host) {
     return "the disk %s of %s %s"
         .formatted(name, host, isSick() ? state.text : "has only %d MiB left".formatted(roomMiB));
@@ -77,7 +77,10 @@ public record HostDisk(String name, State state, long roomMiB, long foundMillis)
         .put("found", foundMillis == 0 ? "" : foundMillis);
   }
 
-  /** Empty for a host of an older release. An unknown state counts as a failure. */
+  /**
+   * Parses a disk's fields. Returns empty for a host of an older release. An unknown state counts
+   * as a failure.
+   */
   static Optional<HostDisk> parse(Fields fields) {
     State state =
         Stream.of(State.values())

@@ -37,7 +37,7 @@ public record HostFacts(
   /** Whether a host can run amd64 machines. */
   public enum Amd64 {
     YES,
-    /** Its processor lacks something. */
+    /** The host's processor lacks something. */
     NO,
     /** Release 1.1 or earlier. */
     OLD_RELEASE

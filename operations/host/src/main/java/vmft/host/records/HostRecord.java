@@ -19,7 +19,7 @@ public record HostRecord(
     Optional<HostFacts> facts,
     Duration silence,
     LinkRecord links) {
-  /** Empty if the host is dead. */
+  /** Returns the host's facts, or empty if it is dead. */
   public Optional<HostFacts> present() {
     return facts.filter(it -> silence.compareTo(HostFacts.DEAD) < 0);
   }
@@ -39,7 +39,7 @@ public record HostRecord(
     return facts.filter(HostFacts::draining).isPresent();
   }
 
-  /** Empty if the host is dead, or does not say. */
+  /** Returns the host's disk, or empty if the host is dead or does not report it. */
   public Optional<HostDisk> disk() {
     return present().flatMap(HostFacts::disk);
   }

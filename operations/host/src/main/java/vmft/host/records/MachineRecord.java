@@ -88,7 +88,7 @@ public record MachineRecord(
     return unclaimed(name, description, "");
   }
 
-  /** The same at a new arbiter that only a backup has written to. */
+  /** Returns a machine without a term, at a new arbiter that only a backup has written to. */
   static MachineRecord unclaimed(
       String name, Optional<Description> description, String lastBackup) {
     return of(
@@ -103,14 +103,14 @@ public record MachineRecord(
         CopyReports.NONE);
   }
 
-  /** The same machine after a claim of this process has won. */
+  /** Returns this record after a claim of this process has won. */
   public MachineRecord claimed(long won, Holder claim) {
     return of(name, description, won, claim, List.of(), false, lastBackup, Duration.ZERO, reports);
   }
 
   /**
-   * The same machine, silent for at most this long. The arbiter also counts its own outages as
-   * silence, so a host believes only what it has watched without a gap.
+   * Returns this record with its silence limited to this time. The arbiter also counts its own
+   * outages as silence, so a host believes only what it has watched without a gap.
    */
   public MachineRecord watchedFor(Duration time) {
     return time.compareTo(silence) < 0
@@ -147,7 +147,7 @@ public record MachineRecord(
     return described().map(Description::backups).orElse(1);
   }
 
-  /** 0 without a description. */
+  /** Returns the version of the machine's description, or 0 without one. */
   public long version() {
     return description.map(Description::version).orElse(0L);
   }
@@ -196,7 +196,7 @@ public record MachineRecord(
     return holder instanceof Holder.Running running && running.booted();
   }
 
-  /** Like {@link MachineState#LOST}, but also for a machine without a description. */
+  /** Whether the machine is {@link MachineState#LOST}, or would be if it had a description. */
   public boolean isLost() {
     return hasReplica() && isSilentFor(LOST);
   }
@@ -246,7 +246,7 @@ public record MachineRecord(
     return stores;
   }
 
-  /** Empty if the store is kept. */
+  /** Returns the record of a store's fault, or empty if the store is kept. */
   public Optional<StoreRecord> faultOf(Copy store) {
     return reports.faultOf(store);
   }
@@ -281,7 +281,7 @@ public record MachineRecord(
         .toList();
   }
 
-  /** For example "a or b". */
+  /** Returns the hosts with current copies as a text, such as "a or b". */
   public String hostsOfCopies(String conjunction) {
     return currentCopies().stream().map(Copy::host).collect(Collectors.joining(conjunction));
   }

@@ -20,9 +20,12 @@ public record Obstacle(Kind kind, String text) {
   public enum Effect {
     /** The host gets none. */
     EXCLUDES,
-    /** It gets one only if no other host does, because a poor backup is better than none. */
+    /**
+     * The host gets a replica only if no other host does, because a poor backup is better than
+     * none.
+     */
     LAST_RESORT,
-    /** Its last attempt has failed, and it keeps trying. */
+    /** The host's last attempt has failed, and it keeps trying. */
     RETRIES
   }
 

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  *     instructions in its log
  */
 public record Progress(long term, long count) implements Comparable<Progress> {
-  /** Of a copy that is missing, unreadable, or from an older release. */
+  /** The progress of a copy that is missing, unreadable, or from an older release. */
   public static final Progress NONE = new Progress(0, 0);
 
   private static final Pattern TEXT = Pattern.compile("(\\d{1,18}):(\\d{1,18})");

@@ -40,7 +40,7 @@ public record Reach(
     this(connected, gateways, diskFault, store, null, null, null, null);
   }
 
-  /** Without a store. */
+  /** Describes a replica without a store. */
   public Reach(boolean connected, List<Gateway> gateways, String diskFault) {
     this(connected, gateways, diskFault, null);
   }
@@ -50,7 +50,10 @@ public record Reach(
         connected, gateways, diskFault, report, addressWarning, volume, contact, networkGap);
   }
 
-  /** The same as {@link #contact}, but never null. */
+  /**
+   * Returns {@link #contact}, or what {@link #connected} implies if that is unknown. It is never
+   * null.
+   */
   public Contact knownContact() {
     return connected && contact != null ? contact : Contact.of(connected);
   }

@@ -200,7 +200,7 @@ public final class Records {
     return new Write(new Term(key(machine + BACKUP), term), backup.text(), List.of());
   }
 
-  /** The same for a backup that has found that record taken. */
+  /** Returns the write for a backup that has found the first backup's record taken. */
   public Write secondBackup(String machine, long term, BackupRecord backup) {
     return new Write(new Term(key(machine + SECOND_BACKUP), term), backup.text(), List.of());
   }
@@ -288,7 +288,10 @@ public final class Records {
     return new Range(Texts.from(digest), Texts.end(digest));
   }
 
-  /** Empty if the parts are damaged, or a newer release has written settings that are unknown. */
+  /**
+   * Joins the parts of a blueprint. Returns empty if they are damaged, or if a newer release has
+   * written settings that are unknown.
+   */
   public static Optional<Blueprint> blueprint(String digest, List<Winner> parts) {
     String text = parts.stream().map(it -> it.claim().claimant()).collect(Collectors.joining());
     try {

@@ -34,7 +34,10 @@ public record Room(long freeBytes, long heldBytes) {
     return freeBytes + heldBytes;
   }
 
-  /** Empty if a copy of this size fits. The advice asks for enough to be protected afterwards. */
+  /**
+   * Returns why a copy of this size does not fit, or empty if it does. The advice asks for enough
+   * room to be protected afterwards.
+   */
   public Optional<Obstacle> obstacleTo(long bytes) {
     if (bytes <= 0 || bytes + RESERVE_BYTES <= totalBytes()) {
       return Optional.empty();

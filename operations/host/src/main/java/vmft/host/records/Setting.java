@@ -34,14 +34,14 @@ public enum Setting {
   /** A {@link TimeSpan}: how far back the stores reach. */
   KEEP("--keep"),
   /**
-   * For an address without a bridge: the {@link vmft.net.address.Lan} that the host of {@code vmft
-   * up} has derived. Release 1.0.0 does not know it, and so never runs the machine without its
-   * network.
+   * The {@link vmft.net.address.Lan} that the host of {@code vmft up} has derived for an address
+   * without a bridge. Release 1.0.0 does not know this setting, and so never runs the machine
+   * without its network.
    */
   LAN("--address"),
   /** {@link #YES} if a dead guest stands still instead of booting again. */
   KEEP_DEAD("--keep-dead"),
-  // For a disk as the guest. The card's name replaces the one in VIRTIO.
+  // These settings apply if the guest is a disk. The card's name replaces the one in VIRTIO.
   BOOT_ENTRY("--boot-entry"),
   CARD_NAME("--card-name");
 

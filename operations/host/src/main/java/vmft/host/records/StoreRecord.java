@@ -18,9 +18,12 @@ public record StoreRecord(Copy store, State state, String why, long version) {
 
   /** What has become of the store. */
   public enum State {
-    /** It has the log of every output that has left. */
+    /** The store has the log of every output that has left. */
     KEPT,
-    /** Its disk was full or slow, and outputs have left without it. It must not be recovered. */
+    /**
+     * The store's disk was full or slow, and outputs have left without it. It must not be
+     * recovered.
+     */
     LAPSED,
     /** A recovery has failed. Its host tries again, in case an operator has helped. */
     UNUSABLE

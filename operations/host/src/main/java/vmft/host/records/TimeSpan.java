@@ -29,7 +29,10 @@ public record TimeSpan(Duration duration) {
         });
   }
 
-  /** In the largest unit that is exact, so that equal durations have equal texts. */
+  /**
+   * Formats the duration in the largest unit that is exact, so that equal durations have equal
+   * texts.
+   */
   @Override
   public String toString() {
     long seconds = duration.toSeconds();

@@ -13,7 +13,10 @@ import vmft.core.VmftException;
 public record VolumeSetting(String path, long bytes) {
   public static final String ROOT = "/";
 
-  /** In a machine with services, a volume with this path appears in no container. */
+  /**
+   * The path of a volume that only gives a size. In a machine with services, it appears in no
+   * container.
+   */
   public static final String ONLY_SIZE = "/volume";
 
   private static final Pattern FORM =

@@ -5,9 +5,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * For how long one process has watched one machine without a gap. Replicas cannot repeat their
- * claims while the arbiter has no majority, so silence during such a time means nothing. Times are
- * monotonic nanoseconds. Not thread-safe.
+ * Measures for how long one process has watched one machine without a gap. Replicas cannot repeat
+ * their claims while the arbiter has no majority, so silence during such a time means nothing.
+ * Times are monotonic nanoseconds. Not thread-safe.
  */
 public final class Watch {
   /** A slower read may have waited for a majority. */
@@ -60,7 +60,7 @@ public final class Watch {
   }
 
   /**
-   * For how long the machine has waited for a backup.
+   * Returns for how long the machine has waited for a backup.
    *
    * @param hasRoom whether its live replica would accept one after the last read
    */

@@ -13,14 +13,20 @@ import vmft.core.DurableFile;
  * Where the host cannot, the volume stays blank, and the guest does it.
  */
 public final class EmptyFileSystem {
-  /** Those that the guest's kernel and tools know, whatever the host's version prefers. */
+  /**
+   * The file system's features. They are those that the guest's kernel and tools know, whatever the
+   * host's version prefers.
+   */
   private static final String FEATURES =
       "none,has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,flex_bg,sparse_super,"
           + "large_file,huge_file,dir_nlink,extra_isize,metadata_csum";
 
   private EmptyFileSystem() {}
 
-  /** Nothing may use the image before this returns, not even after a crash. */
+  /**
+   * Creates the file system in a blank image, if the host has mke2fs. Nothing may use the image
+   * before this returns, not even after a crash.
+   */
   public static void createIn(Path blank) throws IOException {
     Optional<Path> mke2fs =
         Stream.of((System.getenv().getOrDefault("PATH", "") + ":/usr/sbin:/sbin").split(":"))

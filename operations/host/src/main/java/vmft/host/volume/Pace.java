@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 
 /** How fast a scrub reads. */
 public enum Pace {
-  /** Once a day. Guests do not notice it. */
+  /** The pace of the daily scrub, which guests do not notice. */
   SLOW(8 << 20),
 
   /** Damage seldom comes alone, so a find makes the rest urgent. */
@@ -33,7 +33,10 @@ public enum Pace {
     }
   }
 
-  /** For a reader with a large buffer. */
+  /**
+   * Returns a stream that reads a file at this pace. It pauses after each read, so the reader
+   * should have a large buffer.
+   */
   public InputStream limit(InputStream file) {
     return new FilterInputStream(file) {
       @Override

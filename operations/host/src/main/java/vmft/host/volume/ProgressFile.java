@@ -36,7 +36,7 @@ public final class ProgressFile implements AutoCloseable {
 
   private final Path path;
 
-  /** Null before the first write. */
+  /** The open file, or null before the first write. */
   private FileChannel file;
 
   private long term;
@@ -90,7 +90,7 @@ public final class ProgressFile implements AutoCloseable {
     }
   }
 
-  /** For a volume that no replica uses; durable. */
+  /** Durably sets the revision of a volume that no replica uses. */
   public static void setRevision(Path path, Revision revision) throws IOException {
     replace(path, read(path), imageBytes(path), revision);
   }

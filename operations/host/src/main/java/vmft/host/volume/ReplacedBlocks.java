@@ -22,7 +22,7 @@ public final class ReplacedBlocks implements ImageCopy.Keeper, Closeable {
   private final Path path;
   private final Findings findings;
 
-  /** Null before the first block. */
+  /** The open image, or null before the first block. */
   private FileChannel file;
 
   private long count;

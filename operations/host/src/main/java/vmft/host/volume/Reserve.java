@@ -24,7 +24,7 @@ public final class Reserve {
     }
   }
 
-  /** The same image, whose writes each {@link #require} their room. */
+  /** Wraps an image so that each of its writes has to {@link #require} its room. */
   public static BlockStore guard(BlockStore image, Path folder) {
     return new Guarded(image, folder);
   }

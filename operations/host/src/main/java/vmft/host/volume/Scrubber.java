@@ -12,7 +12,10 @@ import vmft.volume.CheckedImage;
  * each such question about a changed file blocks its writers until the pool has synced.
  */
 public final class Scrubber {
-  /** Short enough for an operator who watches, and for a machine that wants to start. */
+  /**
+   * The duration of one step. It is short enough for an operator who watches, and for a machine
+   * that wants to start.
+   */
   private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Shortest hole that is worth a question, in regions. */

@@ -77,7 +77,7 @@ public final class Upkeep implements AutoCloseable {
     return image;
   }
 
-  /** As of some seconds ago. It never blocks. */
+  /** Returns the volume's used bytes as of some seconds ago. It never blocks. */
   public long usedBytes() {
     return usedBytes;
   }

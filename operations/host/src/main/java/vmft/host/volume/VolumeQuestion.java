@@ -34,16 +34,16 @@ public record VolumeQuestion(
     /** See {@link vmft.volume.CopySource}; from the region {@code at} on. */
     SUMMARIES,
 
-    /** The same, from the block {@code at} on. */
+    /** Asks a {@link vmft.volume.CopySource} for its differences, from the block {@code at} on. */
     DIFFERENCES,
 
     /** One step of a scrub, from the region {@code at} on. The answer is {@link Scrubbed}. */
     VERIFY,
 
-    /** For {@code vmft host}: the same for the guest's files and the saved memory, in one step. */
+    /** Asks {@code vmft host} to verify the guest's files and the saved memory, in one step. */
     VERIFY_FILES,
 
-    /** For {@code vmft host}: what each of its copies has in the MiB at byte {@code at}. */
+    /** Asks {@code vmft host} what each of its copies has in the MiB at byte {@code at}. */
     BLOCKS
   }
 
@@ -65,7 +65,7 @@ public record VolumeQuestion(
     return new VolumeQuestion(kind, at, 0, null, null, null, null);
   }
 
-  /** The same question to {@code vmft host}. */
+  /** Returns this question for {@code vmft host}, which needs to know the life and the copy. */
   public VolumeQuestion about(String ofLife, String ofCopy) {
     return new VolumeQuestion(kind, at, key, checksums, join, ofLife, ofCopy);
   }

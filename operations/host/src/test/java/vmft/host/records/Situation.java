@@ -60,7 +60,7 @@ public final class Situation {
     passes(0);
   }
 
-  /** It runs on a, and b follows. */
+  /** Returns a machine that runs on a, and that b follows. */
   public static Situation protectedWith(Map<Setting, String> settings) {
     return new Situation().described(NAME, settings).runsOn("a").followedBy("b");
   }
@@ -112,7 +112,7 @@ public final class Situation {
     return write(records.backup(NAME, machine().term(), backup));
   }
 
-  /** Its replica has the id r and the host's name. */
+  /** Records a second backup on a host. Its id is r plus the host's name. */
   public Situation alsoFollowedBy(String host) {
     return write(
         records.secondBackup(

@@ -47,7 +47,7 @@ public final class EnvFile {
     return lines.found;
   }
 
-  /** For {@code format: raw}: quotes and dollar signs mean nothing. */
+  /** Reads a file with {@code format: raw}, in which quotes and dollar signs mean nothing. */
   static Map<String, String> readRaw(Path file, Variables outside) {
     Map<String, String> found = new LinkedHashMap<>();
     for (String line : TextFile.read(file).lines().map(String::stripLeading).toList()) {
@@ -105,7 +105,7 @@ public final class EnvFile {
     }
   }
 
-  /** Also those that do not break, which come with text from web pages. */
+  /** Removes trailing spaces, including the no-break spaces that come with text from web pages. */
   private static String withoutLastSpaces(String value) {
     return value.substring(0, value.replace('\u00a0', ' ').stripTrailing().length());
   }

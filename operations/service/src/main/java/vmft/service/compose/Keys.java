@@ -21,7 +21,7 @@ final class Keys {
       shm_size stdin_open stop_grace_period stop_signal sysctls tmpfs tty ulimits user volumes
       volumes_from working_dir""";
 
-  /** They change nothing about a service that runs, in Docker either. */
+  /** The keys that change nothing about a service that runs, in Docker either. */
   private static final String REMARKS = "annotations attach develop label_file";
 
   private static final Map<String, BiConsumer<String, Value>> ANSWERS = new HashMap<>();

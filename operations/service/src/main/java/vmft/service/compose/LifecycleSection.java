@@ -126,7 +126,10 @@ final class LifecycleSection {
         LaunchSection.variables(hook.get("environment"), Map.of()));
   }
 
-  /** In the words of the key {@code restart}. Compose ignores the delay and the window, too. */
+  /**
+   * Converts a restart policy to the words of the key {@code restart}. Like Compose, it ignores the
+   * delay and the window.
+   */
   private static String restartOf(Value policy) {
     policy.withOnly("condition", "max_attempts", "delay", "window");
     String condition = policy.get("condition").textOr("any");

@@ -25,7 +25,7 @@ record MountsSection(Value top, String service) {
   private static final String TIME_ZONE = "/etc/(localtime|timezone)";
   private static final String LIKE_A_FILE = ".*[^/]\\.(?!d$)[a-z]+";
 
-  /** Of two mounts with one target, the later one counts. */
+  /** Reads a service's mounts. Of two with one target, the later one counts. */
   List<Mount> read(Value section) {
     Map<String, Mount> mounts = new TreeMap<>();
     if (section.get("privileged").flag(false)) {
@@ -64,7 +64,7 @@ record MountsSection(Value top, String service) {
         });
   }
 
-  /** Of an entry in a top section. */
+  /** Whether an entry in a top section is marked as external. */
   static boolean isExternal(Value entry) {
     Value external = entry.get("external");
     return external.isText() ? external.flag(false) : !external.isMissing();
@@ -175,7 +175,10 @@ record MountsSection(Value top, String service) {
     return new Mount.Volume(target, own + part, readOnly, filled && part.isEmpty());
   }
 
-  /** Empty for a time zone that this host lacks, and for its kernel's modules. */
+  /**
+   * Returns the mount of a path of this host. It is empty for a time zone that this host lacks, and
+   * for its kernel's modules.
+   */
   private Optional<Mount> ofHost(
       Value source, String target, boolean readOnly, boolean mayBeMissing) {
     String path = source.file().toString();
@@ -223,7 +226,10 @@ record MountsSection(Value top, String service) {
         target, path, shown, place, Mount.nameOf("file/" + name), readOnly, false);
   }
 
-  /** It must not depend on where the project or the home folder is on this host. */
+  /**
+   * Returns the place of a mounted path in the guest. It must not depend on where the project or
+   * the home folder is on this host.
+   */
   private static String placeOf(String name) {
     long above = Stream.of(name.split("/", -1)).takeWhile(".."::equals).count();
     String root =

@@ -78,7 +78,10 @@ final class NetworksSection {
         service.get("domainname").text(NetworksSection::requireName));
   }
 
-  /** Empty for the usual one. A container of this file is named by its service. */
+  /**
+   * Returns a service's network mode, which is empty for the usual one. A container of this file is
+   * named by its service.
+   */
   private String modeOf(Value place) {
     String mode = place.textOr("").replaceFirst("^(bridge|default)$", "");
     if (!mode.startsWith("container:")) {

@@ -14,7 +14,7 @@ import vmft.service.Application.Port;
 
 /** The {@code ports} of all services. */
 final class PortsSection {
-  /** As many as a machine may publish. */
+  /** The most ports that a machine may publish. */
   private static final int MAX_PORTS = 100;
 
   private static final Pattern SHORT =

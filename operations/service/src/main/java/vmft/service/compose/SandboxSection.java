@@ -85,7 +85,10 @@ final class SandboxSection {
         service.get("stdin_open").flag(false) || terminal);
   }
 
-  /** As in Docker, a capability that is both added and dropped stays, unless all are added. */
+  /**
+   * Returns a service's capabilities. As in Docker, one that is both added and dropped stays,
+   * unless all are added.
+   */
   private static List<String> capabilities(Value service) {
     List<String> added = service.get("cap_add").each(SandboxSection::capability);
     List<String> dropped = service.get("cap_drop").each(SandboxSection::capability);

@@ -108,7 +108,7 @@ record Value(String line, String path, Content content, Scope scope) {
         .toList();
   }
 
-  /** The same for a key whose value is a list or one item. */
+  /** Reads the items of a value that is a list or one item, except those that are refused. */
   <T> List<T> oneOrEach(Function<Value, T> reader) {
     return with(new Items(oneOrList())).each(reader);
   }
@@ -154,13 +154,14 @@ record Value(String line, String path, Content content, Scope scope) {
     return content instanceof Items;
   }
 
-  /** Empty if the value is missing. */
+  /** Reads the value, or returns empty if it is missing. */
   <T> Optional<T> map(Function<Value, T> reader) {
     return isMissing() ? Optional.empty() : Optional.of(reader.apply(this));
   }
 
   /**
-   * With its variables replaced. Compose respells a number such as 3.10 or 022, and so does this.
+   * Returns the text with its variables replaced. Compose respells a number such as 3.10 or 022,
+   * and so does this.
    */
   String text() {
     if (content instanceof Text scalar && scalar.isPlain) {
@@ -197,7 +198,10 @@ record Value(String line, String path, Content content, Scope scope) {
     return result;
   }
 
-  /** Like {@link #text}, for a caller that knows what the spelling of a number means. */
+  /**
+   * Returns the {@link #text} without respelling it, for a caller that knows what the spelling of a
+   * number means.
+   */
   String spelling() {
     if (!(content instanceof Text scalar)) {
       throw unexpected("a text");
@@ -212,7 +216,7 @@ record Value(String line, String path, Content content, Scope scope) {
     return isMissing() ? otherwise : text();
   }
 
-  /** Empty for an empty text, too. */
+  /** Returns the checked text, or empty if it is missing or empty. */
   Optional<String> text(UnaryOperator<String> check) {
     return read(
         self ->
@@ -220,7 +224,7 @@ record Value(String line, String path, Content content, Scope scope) {
         Optional.empty());
   }
 
-  /** Empty if the value is missing. */
+  /** Returns the items of a list, or none if the value is missing. */
   List<Value> list() {
     if (content instanceof Items list) {
       return list.items;
@@ -239,7 +243,7 @@ record Value(String line, String path, Content content, Scope scope) {
     return list().stream().map(Value::text).toList();
   }
 
-  /** Empty if the value is missing. */
+  /** Returns the entries of a map, or none if the value is missing. */
   Map<String, Value> entries() {
     if (content instanceof Entries map) {
       return map.entries;
@@ -250,7 +254,10 @@ record Value(String line, String path, Content content, Scope scope) {
     throw unexpected("lines of 'name: value'");
   }
 
-  /** For what has a short form, a list of names, and a long one that gives each name a value. */
+  /**
+   * Returns the entries of a value that is either a list of names or a map that gives each name a
+   * value.
+   */
   Map<String, Value> namesOrEntries() {
     if (!isList()) {
       return entries();
@@ -260,7 +267,10 @@ record Value(String line, String path, Content content, Scope scope) {
     return names;
   }
 
-  /** For what is a list of {@code NAME=value} or a map. A name alone has a missing value. */
+  /**
+   * Returns the pairs of a list of {@code NAME=value} or of a map. A name alone has a missing
+   * value.
+   */
   Map<String, Value> pairs() {
     Map<String, Value> pairs = new LinkedHashMap<>(isList() ? Map.of() : entries());
     for (Value item : isList() ? list() : List.<Value>of()) {
@@ -318,7 +328,7 @@ record Value(String line, String path, Content content, Scope scope) {
     return word.matches("true|yes|y|on");
   }
 
-  /** 0 if the value is missing. */
+  /** Returns a number within these limits, or 0 if the value is missing. */
   long number(long least, long most) {
     String digits = textOr("0");
     if (!isMissing()
@@ -331,7 +341,7 @@ record Value(String line, String path, Content content, Scope scope) {
     return Long.parseLong(digits);
   }
 
-  /** 0 if the value is missing, or -1, which means no limit. */
+  /** Returns a size in bytes. It is 0 if the value is missing, or is -1, which means no limit. */
   long bytes() {
     String text = map(Value::spelling).orElse("0");
     Matcher size = SIZE.matcher(text.equals("-1") ? "0" : text.toLowerCase(Locale.ROOT));

@@ -42,13 +42,15 @@ record Variables(Function<String, Optional<String>> values, Consumer<String> uns
         });
   }
 
-  /** The same, and then those that are added to this map. */
+  /**
+   * Returns these variables, with a map as the fallback. Later additions to that map count, too.
+   */
   Variables or(Map<String, String> further) {
     return new Variables(
         name -> values.apply(name).or(() -> Optional.ofNullable(further.get(name))), unset);
   }
 
-  /** The same variables. Each has its own name as its value, unless it is empty. */
+  /** Returns these variables with their own names as their values, unless they are empty. */
   Variables namesAsValues() {
     return new Variables(
         name -> values.apply(name).map(it -> it.isEmpty() ? it : "${" + name + "}"), unset);

@@ -7,7 +7,7 @@ import java.util.List;
 final class Words {
   private final List<String> words = new ArrayList<>();
 
-  /** Null between two words. */
+  /** The present word, or null between two words. */
   private StringBuilder word;
 
   private Words() {}

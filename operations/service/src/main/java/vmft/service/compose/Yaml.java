@@ -33,7 +33,7 @@ final class Yaml {
 
   private static final int MAX_DEPTH = 30;
 
-  /** In the indentation, or after a key. */
+  /** Matches a no-break space in the indentation, or after a key. */
   private static final Pattern NO_BREAK_SPACE = Pattern.compile("[ -]*+([\\w.-]++:)?\\u00a0");
 
   private final Path file;

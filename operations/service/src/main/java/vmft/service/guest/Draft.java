@@ -42,7 +42,7 @@ public final class Draft {
   final Parts parts;
   private final Processor processor;
 
-  /** Empty if the images stay as the guest has them. */
+  /** The runtime's folder, or empty if the images stay as the guest has them. */
   private final Optional<RuntimeFolder> runtime;
 
   Draft(
@@ -170,7 +170,10 @@ public final class Draft {
    */
   public record NextRuntime(String key, String digest, Path initramfs) {}
 
-  /** Empty if a guest with these {@link #bootFacts} has this runtime, or another kernel. */
+  /**
+   * Returns the new runtime for a guest with these {@link #bootFacts}. It is empty if the guest has
+   * this runtime already, or has another kernel.
+   */
   public Optional<NextRuntime> runtimeFor(Map<String, String> ofGuest) throws IOException {
     String digest = bootFacts().get(RUNTIME);
     if (runtime.isEmpty() || digest.equals(ofGuest.get(RUNTIME)) || hasOtherKernelThan(ofGuest)) {

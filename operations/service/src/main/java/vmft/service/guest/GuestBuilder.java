@@ -121,7 +121,10 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
         name, processor, application, images, own, Optional.of(new RuntimeFolder(parts.runtime())));
   }
 
-  /** The same for a service that keeps its image, too. It fetches and builds nothing. */
+  /**
+   * Drafts a service that keeps the image and the copies that its guest has. It fetches and builds
+   * nothing.
+   */
   public Draft draftLike(Recipe kept, String name, Application application, Processor processor) {
     Map<String, Image> images = Map.of(Application.ONLY, kept.keptImage());
     return new Draft(
@@ -138,7 +141,9 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     return pack(key, draft.part(key));
   }
 
-  /** The same for the part of the runtime. */
+  /**
+   * Returns a file with the runtime's part for a running guest. It lasts while the cache is open.
+   */
   public Path packRuntime(Draft draft) throws IOException, InterruptedException {
     Layer programs = draft.runtime().layer();
     return pack(Parts.keyOf(programs), programs);

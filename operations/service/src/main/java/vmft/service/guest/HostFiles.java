@@ -83,7 +83,7 @@ final class HostFiles {
     return whole.equals(bind.source()) ? "" : "/" + whole.relativize(bind.source());
   }
 
-  /** Not through a link, which may lead anywhere. */
+  /** Whether a path lies in a folder without passing a symbolic link, which may lead anywhere. */
   private static boolean isInside(Path path, Path folder) {
     return path.equals(folder)
         || (path.startsWith(folder)

@@ -66,7 +66,7 @@ final class KernelModule {
       header.putLong(SIZE_AT, content.limit());
     }
 
-    /** From this table of strings, with its final 0. */
+    /** Returns a name from this table of strings, with its final 0. */
     ByteBuffer nameOf(ByteBuffer named) {
       int start = named.getInt(0);
       int end = start;
@@ -154,7 +154,8 @@ final class KernelModule {
   }
 
   /**
-   * For each call, Linux searches the relocations from their start for one with the same target.
+   * Moves the first call of each target to the front of the relocations. For each call, Linux
+   * searches them from their start for one with the same target.
    */
   private static void putFirstCallsFirst(Section relocations) {
     Set<Integer> targets = new HashSet<>();

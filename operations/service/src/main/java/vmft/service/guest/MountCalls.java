@@ -66,7 +66,7 @@ final class MountCalls {
     return mounts.get(service.name()).stream().map(it -> callOf(it, hostFiles::sourceOf));
   }
 
-  /** The same without what can change in a running container. */
+  /** Returns a service's calls without the parts that can change in a running container. */
   Stream<String> identityOf(Service service) {
     return mounts.get(service.name()).stream().map(it -> callOf(it, hostFiles::identityOf));
   }

@@ -27,7 +27,7 @@ final class Parts {
 
   private record Source(Path path, boolean keepsOwners) {}
 
-  /** Empty for a part that only the guest has. */
+  /** The parts in use, by key. The value is empty for a part that only the guest has. */
   private final Map<String, Optional<Part>> used = new LinkedHashMap<>();
 
   private final Map<Source, Map.Entry<String, Optional<Part>>> copies = new HashMap<>();
@@ -62,7 +62,7 @@ final class Parts {
     return keyOf(part);
   }
 
-  /** The same for a file or folder of this host. */
+  /** Returns the key of a file or folder of this host, and counts it as used. */
   String add(Path path, boolean keepsOwners) {
     Map.Entry<String, Optional<Part>> copy = copyOf(path, keepsOwners);
     used.put(copy.getKey(), copy.getValue());

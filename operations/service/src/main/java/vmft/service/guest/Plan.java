@@ -26,7 +26,10 @@ record Plan(Application application, Map<String, Image> images, Processor machin
 
   private static final int TRANSLATED_SLOWDOWN = 100;
 
-  /** Less than {@code up} waits for the services. */
+  /**
+   * The longest time that a service may take to start. It is less than {@code up} waits for the
+   * services.
+   */
   private static final Duration MAX_START = Duration.ofMinutes(8);
 
   private static final Duration MAX_CHECK = Duration.ofMinutes(1);

@@ -107,7 +107,7 @@ public record Recipe(
             Check.of(config.health())));
   }
 
-  /** Empty if a guest has sent something else. */
+  /** Parses a recipe. Returns empty if a guest has sent something else. */
   public static Optional<Recipe> parse(String json) {
     try {
       Recipe recipe = Json.MAPPER.readValue(json, Recipe.class);
@@ -158,12 +158,15 @@ public record Recipe(
     return missing;
   }
 
-  /** Its source as the machine's description names it, which the guest cannot forge. */
+  /**
+   * Returns the service's source as the machine's description names it, which the guest cannot
+   * forge.
+   */
   public String source() {
     return Plan.sourceOf(application().service(Application.ONLY).source());
   }
 
-  /** Its layers have no files. */
+  /** Returns the image that the guest has. Its layers have no files on this host. */
   Image keptImage() {
     return new Image(
         image.digest,

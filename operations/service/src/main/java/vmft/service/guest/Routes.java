@@ -62,7 +62,7 @@ record Routes(Application application, Map<String, Integer> numbers) {
     return numbers.get(owner(service).name());
   }
 
-  /** Empty if the service has the machine's own. */
+  /** Returns a service's inner addresses, or none if it has the machine's own. */
   List<String> addresses(Service service) {
     Networking networking = owner(service).networking();
     return networking.ofMachine() || !networking.addresses().isEmpty()
@@ -115,7 +115,7 @@ record Routes(Application application, Map<String, Integer> numbers) {
     return neighbours;
   }
 
-  /** Empty if the two share no network. */
+  /** Returns the names by which one service finds another, or none if they share no network. */
   private static List<String> namesOf(Service other, Service seenFrom) {
     return other.networking().networks().entrySet().stream()
         .filter(it -> seenFrom.networking().networks().containsKey(it.getKey()))
@@ -125,9 +125,9 @@ record Routes(Application application, Map<String, Integer> numbers) {
   }
 
   /**
-   * For nftables. Only published ports lead from outside to a service. As on Docker's host, they
-   * are also open at the machine's inner addresses. {@code guest-images/runtime/routing} fills the
-   * chains 'published' and 'moved'.
+   * Returns the rules for nftables. Only published ports lead from outside to a service. As on
+   * Docker's host, they are also open at the machine's inner addresses. {@code
+   * guest-images/runtime/routing} fills the chains 'published' and 'moved'.
    *
    * <p>A client that has one of the inner addresses appears in 198.18.3.0/24, which no network
    * routes (RFC 2544). Otherwise its answers would stay inside the machine.
@@ -185,7 +185,10 @@ record Routes(Application application, Map<String, Integer> numbers) {
         .collect(Collectors.joining(", ", "{ ", " }"));
   }
 
-  /** For a machine with an IPv6 address. Services use IPv6 only towards the outside. */
+  /**
+   * Returns the rules for a machine with an IPv6 address. Services use IPv6 only towards the
+   * outside.
+   */
   String ipv6Rules() {
     return """
         table ip6 services {
@@ -227,7 +230,7 @@ record Routes(Application application, Map<String, Integer> numbers) {
         .formatted(separations());
   }
 
-  /** Those with a network of their own. */
+  /** Returns the services with a network of their own. */
   List<Service> cabled() {
     return application.services().stream()
         .filter(it -> owner(it).equals(it) && !it.networking().ofMachine())
@@ -249,7 +252,10 @@ record Routes(Application application, Map<String, Integer> numbers) {
     return rules.toString();
   }
 
-  /** Also that of its other container, which an earlier version may still use. */
+  /**
+   * Returns a service's cable together with that of its other container, which an earlier version
+   * may still use.
+   */
   private String cables(Service service) {
     return "{ %s, service%d }".formatted(cable(service), number(service) + SECOND_ADDRESS);
   }

@@ -50,7 +50,10 @@ record ServiceImages(ArchitectureChoice choice, Map<String, Image> images, boole
     private final BuildCache cache;
     private final Progress progress;
 
-    /** So that a second attempt repeats no download and no build. */
+    /**
+     * The images that have been obtained, so that a second attempt repeats no download and no
+     * build.
+     */
     private final Map<Wish, Image> had = new HashMap<>();
 
     Gathering(Application application, BuildCache cache, Progress progress) {
@@ -98,7 +101,10 @@ record ServiceImages(ArchitectureChoice choice, Map<String, Image> images, boole
       return new ServiceImages(choice, images, allHaveAmd64);
     }
 
-    /** On riscv64, a platform does not make an image translated that need not be. */
+    /**
+     * Returns the store that fetches a source for its preferred architecture. On riscv64, a
+     * platform does not make an image translated that need not be.
+     */
     private ImageStore storeFor(Service.Source source, Processor machine) {
       Processor preferred =
           machine == Processor.RISCV64 && source instanceof Service.Container

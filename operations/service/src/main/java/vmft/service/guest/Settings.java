@@ -227,7 +227,7 @@ final class Settings {
     return environment;
   }
 
-  /** For crun. */
+  /** Returns crun's options that set an environment. */
   private static String options(Map<String, String> environment) {
     return call(
         "",

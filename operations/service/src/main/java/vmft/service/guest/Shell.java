@@ -16,7 +16,7 @@ final class Shell {
         + Stream.of(arguments).map(it -> " " + quoted(it)).collect(Collectors.joining());
   }
 
-  /** It ends at the first call that fails. */
+  /** Returns a shell function that ends at the first call that fails. */
   static String function(String name, Stream<String> calls) {
     return Stream.concat(calls, Stream.of("true"))
         .collect(Collectors.joining(" &&\n  ", name + "() {\n  ", "\n}\n"));

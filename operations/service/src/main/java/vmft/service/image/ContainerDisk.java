@@ -24,7 +24,7 @@ import vmft.service.Progress;
  * image ever becomes a file of this host.
  */
 public final class ContainerDisk {
-  /** Of all files together. */
+  /** The limit for the size of all files together. */
   static final long MAX_BYTES = 24L << 30;
 
   static final int MAX_ENTRIES = 1_000_000;

@@ -118,7 +118,10 @@ public final class CopiedFiles implements Part {
         entries.stream().map(it -> it.name + "\0" + it.version).collect(Collectors.joining("\0")));
   }
 
-  /** It leaves out the times, which a new checkout of the same files changes. */
+  /**
+   * Returns a digest of the files. It leaves out the times, which a new checkout of the same files
+   * changes.
+   */
   @Override
   public String digest() {
     MessageDigest digest = Sha256.create();

@@ -42,7 +42,7 @@ public final class DiskFolder {
   private final Set<String> deleted = new TreeSet<>();
 
   /**
-   * Of an entry.
+   * The attributes of an entry.
    *
    * @param modified seconds since 1970
    */

@@ -47,7 +47,10 @@ final class HostileTar implements Closeable {
   private long budget;
   private long position;
 
-  /** Also of entries that are left out: skipping them takes time, too. */
+  /**
+   * The sum of the sizes that the entries claim. It includes those that are left out, because
+   * skipping them takes time, too.
+   */
   private long claimedBytes;
 
   private HostileTar(InputStream uncompressed) {
@@ -101,7 +104,7 @@ final class HostileTar implements Closeable {
     }
   }
 
-  /** Null at the end. */
+  /** Returns the next entry, or null at the end. */
   TarArchiveEntry next() throws IOException {
     try {
       if (tar.getCurrentEntry() != null) {
@@ -122,7 +125,10 @@ final class HostileTar implements Closeable {
     }
   }
 
-  /** As in Docker, a file may end right after the data of an entry, but not inside a header. */
+  /**
+   * Reads the next header. As in Docker, a file may end right after the data of an entry, but not
+   * inside a header.
+   */
   private TarArchiveEntry nextHeader() throws IOException {
     long dataEnd = position;
     long headerStart = dataEnd + Math.floorMod(-dataEnd, BLOCK_BYTES);

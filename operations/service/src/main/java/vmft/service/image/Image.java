@@ -64,7 +64,7 @@ public record Image(String digest, Processor processor, List<Layer> layers, Conf
               health.path("Retries").asInt()));
     }
 
-    /** Of an image that has only files. */
+    /** Returns the configuration of an image that has only files and an environment. */
     public static Config withEnvironment(List<String> environment) {
       return new Config(
           List.of(),

@@ -44,13 +44,19 @@ public record ImageBuilder(
 
   /** The tools have one exit code for all failures, so their words must tell. */
   private enum Symptom {
-    /** Also a base image that only this host has, for its own processor. */
+    /**
+     * The base image is missing for this processor. That includes one that only this host has, for
+     * its own processor.
+     */
     NO_BASE(
         "no image found in (manifest list|image index)|no match for platform|no matching manifest"
             + "|creating build container.*(image not known|docker://localhost/|resource is denied)"),
     SHORT_NAME("short-name resolution enforced|did not resolve to an alias"),
     NO_IDS("insufficient UIDs or GIDs|newuidmap|no subuid ranges"),
-    /** Only a warning, but the result has the name of the wrong processor. */
+    /**
+     * The base image is for another processor. The tools only warn, but the result has the name of
+     * the wrong processor.
+     */
     OTHER_BASE("does not match the expected platform|was pulled with platform"),
     NO_EMULATOR("xec format error"),
     /** Debian prefers crun, which refuses a host with both versions of cgroups. */

@@ -263,7 +263,10 @@ public record ImageStore(Path folder, Path work, Progress progress, Processor pr
         : Optional.empty();
   }
 
-  /** Empty unless all its layers are here. They count as used. */
+  /**
+   * Returns a fetched image, and counts its layers as used. It is empty unless all of them are
+   * here.
+   */
   private Optional<Image> known(String digest) throws IOException {
     Optional<Known> known = read(digest);
     List<Layer> layers = new ArrayList<>();

@@ -34,7 +34,7 @@ final class MissingInstructions {
   private static final int SIZE_IN_SEGMENT = 32;
   private static final int PT_RISCV_ATTRIBUTES = 0x70000003;
 
-  /** Of the table of segments, and of the attributes. */
+  /** The size limit of the table of segments, and of the attributes. */
   private static final int MAX_BYTES = 4096;
 
   private MissingInstructions() {}

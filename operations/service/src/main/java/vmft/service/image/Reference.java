@@ -90,7 +90,7 @@ record Reference(String transport, String place, Optional<Path> archive) {
     return transport.equals(REGISTRY);
   }
 
-  /** As {@code docker login} names it. */
+  /** Returns the registry, as {@code docker login} names it. */
   String registry() {
     String first = place.substring("//".length()).replaceFirst("^[^/]*$|/.*", "");
     return first.matches("localhost|.*[.:].*") && !first.matches("(index\\.)?docker\\.io")
@@ -98,26 +98,29 @@ record Reference(String transport, String place, Optional<Path> archive) {
         : DockerLogins.HUB;
   }
 
-  /** Like Docker, vmft lets a registry on this computer do without TLS. */
+  /**
+   * Whether the registry is on this computer. Like Docker, vmft lets such a registry do without
+   * TLS.
+   */
   boolean isOnLoopback() {
     return isInRegistry() && place.matches("//(localhost|127(\\.\\d+){3})(:\\d+)?/.*");
   }
 
-  /** Empty unless the name in a registry has one. */
+  /** Returns the digest in the image's name, or empty unless it is in a registry and has one. */
   Optional<String> digest() {
     return isInRegistry() && place.contains("@")
         ? Optional.of(place.substring(place.indexOf('@') + 1))
         : Optional.empty();
   }
 
-  /** The same image, whatever becomes of its tag. */
+  /** Returns a reference by digest, which means this image whatever becomes of its tag. */
   Reference pinned(String digest) {
     return isInRegistry()
         ? new Reference(transport, place.replaceFirst("(:[^:/@]+)?(@.*)?$", "@" + digest), archive)
         : this;
   }
 
-  /** The same image in a copy of its archive. */
+  /** Returns a reference to this image in a copy of its archive. */
   Reference in(Path copy) {
     String tag = place.substring(archive.orElseThrow().toString().length());
     return new Reference(transport, copy + tag, Optional.of(copy));

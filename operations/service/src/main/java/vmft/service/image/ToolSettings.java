@@ -26,8 +26,8 @@ final class ToolSettings {
   private ToolSettings() {}
 
   /**
-   * Under {@code sudo vmft}, a builder runs as root again: its user namespace would shut it out of
-   * the operator's files.
+   * Returns the command line of a tool. Under {@code sudo vmft}, a builder runs as root again,
+   * because its user namespace would shut it out of the operator's files.
    */
   static List<String> commandLine(
       Map<String, String> environment, Path tool, List<String> arguments) {
@@ -41,8 +41,9 @@ final class ToolSettings {
   }
 
   /**
-   * Without a runtime folder, as under sudo and systemd, skopeo looks for logins in a folder of
-   * root, and fails. Podman keeps them in a temporary folder then.
+   * Lets the tools find the user's logins. Without a runtime folder, as under sudo and systemd,
+   * skopeo looks for them in a folder of root, and fails. Podman keeps them in a temporary folder
+   * then.
    *
    * @param work a folder that this user has created
    */

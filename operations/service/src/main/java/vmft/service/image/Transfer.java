@@ -23,7 +23,10 @@ import vmft.service.Progress;
 
 /** The tar streams of {@code vmft cp}; {@code guest-images/runtime/copy} is the other end. */
 public final class Transfer {
-  /** Without the bits that would give a guest's program the rights of this user. */
+  /**
+   * The permission bits that are copied. The others would give a guest's program the rights of this
+   * user.
+   */
   private static final int PERMISSIONS = 0777;
 
   private static final int OWNER_MAY_ENTER = 0700;

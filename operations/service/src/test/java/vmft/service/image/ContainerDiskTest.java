@@ -129,7 +129,10 @@ final class ContainerDiskTest {
     assertThat(Files.readString(disk, ISO_8859_1)).contains("capability\24\0\0\0" + value);
   }
 
-  /** Otherwise sqfstar may exit between them, and break the pipe. */
+  /**
+   * If the closing blocks were split over two writes, sqfstar could exit between them, and break
+   * the pipe.
+   */
   @Test
   void closingBlocksAreAWriteOfTheirOwn() throws Exception {
     ContainerDisk disk = new ContainerDisk();

@@ -371,7 +371,7 @@ final class ImageStoreTest {
     }
   }
 
-  /** Only parses. */
+  /** This only parses references, and fetches nothing. */
   @Test
   void loginsHaveTheNamesThatDockerGivesThem() {
     assertThat(
@@ -419,7 +419,7 @@ final class ImageStoreTest {
     }
   }
 
-  /** Only parses. */
+  /** This only parses references, and fetches nothing. */
   @Test
   void onlyThisComputerMayDoWithoutTls() {
     assertThat(List.of("127.0.0.1:5000/a", "localhost/a:1"))

@@ -150,7 +150,7 @@ final class ServicesFuzzTest implements FuzzTarget {
     check(refusal.getMessage().chars().noneMatch(Character::isISOControl), "message=%s", refusal);
   }
 
-  /** Else a changed header would end at its checksum. */
+  /** Gives each header of a tar file a valid checksum, so that the parser gets past it. */
   private static byte[] withChecksums(byte[] tar) {
     for (int at = 0; at + Tar.BLOCK <= tar.length; at += Tar.BLOCK) {
       if (tar[at + TarConstants.MAGIC_OFFSET] == 'u') {

@@ -36,7 +36,7 @@ record TinyImage(String type, String architecture, byte[] manifest, Map<String, 
         layers(name));
   }
 
-  /** For riscv64, with one layer, which zstd compresses. */
+  /** Returns an image for riscv64 with one layer, which zstd compresses. */
   static TinyImage zstd(Tar layer) throws IOException {
     return of(
         OCI + "manifest.v1+json",
@@ -160,7 +160,7 @@ record TinyImage(String type, String architecture, byte[] manifest, Map<String, 
     return archive.bytes();
   }
 
-  /** As {@code docker save} writes it. */
+  /** Returns an archive as {@code docker save} writes it. */
   static byte[] dockerArchive(String architecture, String name) {
     return new Tar()
         .file("a/layer.tar", layers(name).get(0))
