@@ -247,7 +247,10 @@ final class ArchitectureTest {
           .orShould()
           .callMethod(System.class, "exit", int.class);
 
-  /** After a power failure, a file that was renamed without being forced can be empty. */
+  /**
+   * Files are renamed only by {@code DurableFile}, because a file that was renamed without being
+   * forced can be empty after a power failure.
+   */
   @ArchTest
   static final ArchRule onlyDurableFileRenamesFiles =
       noClasses()

@@ -27,7 +27,9 @@ public record TestRunner(
 
   private static final int DISTANCE_PART = 256;
 
-  /** It also looks this often, because a program may sleep after its report. */
+  /**
+   * The interval at which the runner also looks for a report, because a program may sleep after it.
+   */
   private static final Duration PERIOD = Duration.ofMillis(10);
 
   private static final int MAX_LINE = 200;

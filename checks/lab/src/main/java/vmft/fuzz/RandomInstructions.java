@@ -30,7 +30,8 @@ final class RandomInstructions {
     SINGLES,
     DOUBLES,
     /**
-     * Also extensions beyond RV64GC, and what Unicorn gets wrong; see docs/internals/MACHINE.md.
+     * A mix that adds extensions beyond RV64GC, and instructions that Unicorn gets wrong; see
+     * docs/internals/MACHINE.md.
      */
     EVERYTHING
   }

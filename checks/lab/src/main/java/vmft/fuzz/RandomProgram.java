@@ -54,7 +54,7 @@ final class RandomProgram {
   private static final int USER = 16;
   private static final int GLOBAL = 32;
 
-  /** From the lower address of RAM to the upper one. */
+  /** The distance from the lower address of RAM to the upper one. */
   private static final long UP = -1L << 32;
 
   private static final String[] INTEGERS =

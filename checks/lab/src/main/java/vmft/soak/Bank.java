@@ -30,7 +30,7 @@ final class Bank implements GuestService.Measured {
   private long sequence;
   private long confirmed;
 
-  /** Null before the first. */
+  /** The last response that the client has received, or null before the first. */
   private volatile Response lastConfirmed;
 
   /**

@@ -30,7 +30,7 @@ final class BrokerClients implements AutoCloseable {
   private static final int STEPS_PER_SECOND = 10;
   private static final int LINES_PER_STEP = 1_000;
 
-  /** More than the client's socket holds. */
+  /** A number of lines that is more than the client's socket holds. */
   private static final int BUFFERED_LINES = 1_000_000;
 
   private final String address;

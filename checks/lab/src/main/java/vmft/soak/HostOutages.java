@@ -27,7 +27,10 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
   /** Shared among the addresses. */
   private static final int CLIENTS = 3;
 
-  /** Longer than a takeover would take, so that a needless one shows. */
+  /**
+   * The length of a spare host's outage. It is longer than a takeover would take, so that a
+   * needless one shows.
+   */
   private static final long SPARE_OUTAGE_MILLIS = 2_000;
 
   /** Replicas connect to a host that is back with their next probe. Until then it votes slowly. */

@@ -29,13 +29,16 @@ record Moments(HostGroup hosts, boolean durable, int stretch, Random random) {
   /** Several checkpoints and syncs. */
   static final int WORK_MILLIS = 3_000;
 
-  /** About as long as a process needs to restore a checkpoint and replay the log. */
+  /** The typical time in which a process restores a checkpoint and replays the log. */
   private static final int RECOVERY_MILLIS = 6_000;
 
-  /** About as long as Linux needs to boot and get a backup. */
+  /** The typical time in which Linux boots and gets a backup. */
   private static final int BOOT_MILLIS = 25_000;
 
-  /** Before, while and after the backup takes over. */
+  /**
+   * The longest time by which the primary loses power first. The other hosts then lose it before,
+   * while or after the backup takes over.
+   */
   private static final int MAX_LEAD_MILLIS = 4_000;
 
   private static final int POLL_MILLIS = 100;

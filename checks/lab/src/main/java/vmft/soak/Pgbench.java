@@ -20,7 +20,7 @@ import vmft.demo.scenario.AnswerTimes;
 
 /** One run of pgbench, until it is stopped or its connections break. */
 final class Pgbench {
-  /** Before each transaction of a client. */
+  /** The pause of a client before each transaction. */
   static final Duration REST = Duration.ofMillis(100);
 
   private static final Pattern PROGRESS = Pattern.compile("progress: \\S+ s, (?!0\\.0 )\\S+ tps.*");
@@ -79,12 +79,12 @@ final class Pgbench {
         : "through %s: %s".formatted(address, error);
   }
 
-  /** The same for several runs. */
+  /** Returns why the first broken connection of these runs has broken, or an empty text. */
   static String firstBroken(Collection<Pgbench> runs) {
     return runs.stream().map(Pgbench::broken).filter(it -> !it.isEmpty()).findFirst().orElse("");
   }
 
-  /** Those that it has written to its log, in the order of their ends. */
+  /** Returns the transactions that pgbench has written to its log, in the order of their ends. */
   List<Transaction> transactions() throws IOException {
     String text = Files.exists(log) ? Files.readString(log) : "";
     List<Transaction> transactions = new ArrayList<>();
@@ -100,7 +100,7 @@ final class Pgbench {
     return transactions;
   }
 
-  /** On the wall clock, in nanoseconds. */
+  /** Returns when each transaction began and ended, in nanoseconds of the wall clock. */
   AnswerTimes answers() throws IOException {
     AnswerTimes answers = new AnswerTimes();
     transactions().forEach(it -> answers.add(it.began * 1_000, it.ended * 1_000));

@@ -32,13 +32,16 @@ import vmft.soak.Moments.Moment;
  * the machine recovers from the last time.
  */
 final class PowerCuts {
-  /** Between two hosts. Long enough for a takeover. */
+  /** The longest time between the power cuts of two hosts. It is long enough for a takeover. */
   private static final int MAX_GAP_MILLIS = 1_500;
 
   /** Cuts interrupt the recoveries for only so long, because waiting clients would give up. */
   private static final int MAX_SERIES_SECONDS = 120;
 
-  /** Of all cores. A host that waits for the others needs less. */
+  /**
+   * The share of all cores below which the hosts count as quiet. A host that waits for the others
+   * needs less.
+   */
   private static final double QUIET_LOAD = 0.25;
 
   /**

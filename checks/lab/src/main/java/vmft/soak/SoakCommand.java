@@ -73,7 +73,7 @@ public final class SoakCommand extends Demo {
   /** A digest of all memory pauses the guest, so only every eighth one includes it. */
   private static final int FULL_DIGEST_EACH = 8;
 
-  /** For booting and for rests between rounds, beyond the minutes of load. */
+  /** The time allowed for booting and for pauses between rounds, beyond the minutes of load. */
   private static final long GRACE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   /** What a replica may use beyond the guest's memory. */

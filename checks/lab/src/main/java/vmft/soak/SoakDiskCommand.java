@@ -94,7 +94,7 @@ public final class SoakDiskCommand extends Demo {
   private final List<Round> rounds = new ArrayList<>();
   private BankCluster bank;
 
-  /** Of the last round. */
+  /** The proof of the last round. */
   private Proof last;
 
   /**

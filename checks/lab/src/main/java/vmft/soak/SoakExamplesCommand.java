@@ -29,7 +29,7 @@ import vmft.demo.scenario.Proof;
       ""
     })
 public final class SoakExamplesCommand extends LabSoak {
-  /** It confirms a message before it saves it. */
+  /** The example whose service confirms a message before it saves it. */
   private static final String WITHOUT_SYNC = "mosquitto";
 
   @Parameters(

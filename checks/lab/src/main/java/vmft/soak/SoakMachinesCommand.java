@@ -35,7 +35,7 @@ public final class SoakMachinesCommand extends Demo {
   private static final int IDLE_SECONDS = 15;
   private static final String VICTIM = "a";
 
-  /** Through this host. */
+  /** The host through which the clients connect. */
   private static final String CLIENTS = "b";
 
   @Option(
@@ -165,7 +165,10 @@ public final class SoakMachinesCommand extends Demo {
     return kept;
   }
 
-  /** In a lab, all other processes belong to the hosts. */
+  /**
+   * Measures the cost of one idle machine. It counts all other processes, because in a lab they all
+   * belong to the hosts.
+   */
   private Cost measureIdle() throws InterruptedException {
     List<ProcessHandle> processes =
         ProcessHandle.allProcesses().filter(it -> !it.equals(ProcessHandle.current())).toList();

@@ -56,7 +56,7 @@ public final class SoakNetworkCommand extends Demo {
   private HostGroup hosts;
   private KvWorkload clients;
 
-  /** Of the last protected pair. Each loss of a replica raises it. */
+  /** The term of the last protected pair. Each loss of a replica raises it. */
   private long term;
 
   private int faults;

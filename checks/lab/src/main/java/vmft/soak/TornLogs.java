@@ -82,9 +82,9 @@ final class TornLogs {
   }
 
   /**
-   * From now on, a log that has lost its end looks whole: it is not torn, and loses its sync marks.
-   * Otherwise a host that skips its syncs refuses its store as damaged, and no client sees the
-   * loss.
+   * Makes each log that loses its end look whole from now on: it is not torn, and loses its sync
+   * marks. Otherwise a host that skips its syncs would refuse its store as damaged, and no client
+   * would see the loss.
    */
   void hideLosses() {
     hidesLosses = true;

@@ -19,7 +19,7 @@ final class TornVolumes {
 
   private final Random random;
 
-  /** By home folder: what the host's memory had of each file. */
+  /** The content that each host's page cache had of each file, by the host's home folder. */
   private final Map<Path, Map<Path, byte[]>> cached = new HashMap<>();
 
   private long kept;
@@ -29,7 +29,7 @@ final class TornVolumes {
     random = new Random(seed);
   }
 
-  /** For the proof. */
+  /** Returns a line for the proof with the numbers of unsynced sectors that were kept and lost. */
   String figures() {
     return "%,d unsynced sectors were kept, and %,d lost".formatted(kept, lost);
   }

@@ -29,7 +29,7 @@ final class WaitingClients implements GuestService, AutoCloseable {
   private static final int WRITERS = 3;
   private static final int WRITES_PER_SECOND = 40;
 
-  /** With its header, such a value fits the allocator's size class of 1 MiB. */
+  /** The size of a value. With its header, it fits the allocator's size class of 1 MiB. */
   private static final int VALUE_BYTES = 1_048_500;
 
   private static final int DIFFERENT_VALUES = 32;
@@ -42,10 +42,10 @@ final class WaitingClients implements GuestService, AutoCloseable {
   private final Counter counter;
   private final ClientThreads threads = new ClientThreads();
 
-  /** By writer. */
+  /** The number of writes that the server has confirmed to each writer. */
   private final AtomicIntegerArray confirmed = new AtomicIntegerArray(WRITERS);
 
-  /** Null until the clients work. */
+  /** The clients of PostgreSQL, or null until they have started. */
   private Pgbench bankers;
 
   /**

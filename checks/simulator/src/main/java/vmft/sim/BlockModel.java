@@ -37,13 +37,16 @@ final class BlockModel {
   private final Map<Long, Write> writes = new LinkedHashMap<>();
   private final Map<Long, Read> reads = new HashMap<>();
 
-  /** For each flush in progress: the possible contents once it has completed. */
+  /** The contents that are possible once a flush has completed, for each flush in progress. */
   private final Map<Long, Set<BlockContent>> flushes = new HashMap<>();
 
   private Set<BlockContent> possible = new HashSet<>(Set.of(BlockContent.ZEROS));
   private Set<BlockContent> possibleAfterPowerFailure = new HashSet<>(Set.of(BlockContent.ZEROS));
 
-  /** False after a failed write, which may have taken effect or not. */
+  /**
+   * Whether the outcome of all writes is known. It is false after a failed write, which may have
+   * taken effect or not.
+   */
   private boolean certain = true;
 
   /** Whether the block has one definite content that does not change at the moment. */

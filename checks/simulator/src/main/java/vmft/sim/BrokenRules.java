@@ -107,7 +107,10 @@ final class BrokenRules {
     };
   }
 
-  /** After a takeover, the backup takes for done what the primary has sent to the disk. */
+  /**
+   * Returns a bug in which, after a takeover, the backup assumes that the disk has done all that
+   * the primary sent to it.
+   */
   static PlantedBug diskRequestsAreNotReissued() {
     return new PlantedBug() {
       private final Set<Long> sentByPrimary = new HashSet<>();

@@ -42,7 +42,7 @@ class Checkers {
   private final OutputChecker outputs;
   private final BufferChecker buffers;
 
-  /** Null if the machine has no disk. */
+  /** The checker of the machine's disk, or null if it has none. */
   private final DiskChecker disk;
 
   /** Digests that the other replica has not reached yet. */

@@ -29,15 +29,15 @@ final class DiskChecker {
   private final Map<Role, SimStorage> storage = new EnumMap<>(Role.class);
   private final Map<Role, DiskModel> models = new EnumMap<>(Role.class);
 
-  /** The same for both replicas if they share the disk. */
+  /** The checker of each replica's writes. Replicas that share the disk share one. */
   private final Map<Role, WriteChecker> writes = new EnumMap<>(Role.class);
 
   /** Snapshots of separate disks that the other replica has not reached yet, by completions. */
   private final Map<Role, Map<Long, Snapshot>> snapshots = new EnumMap<>(Role.class);
 
   /**
-   * For separate disks: the number of requests that a guest must have made before its disk has to
-   * hold what the log implies. A new backup copies newer data than its guest knows.
+   * The number of requests that each guest must have made before its separate disk has to hold what
+   * the log implies. A new backup copies newer data than its guest knows.
    */
   private final Map<Role, Long> completeFrom = new EnumMap<>(Role.class);
 
@@ -184,10 +184,10 @@ final class DiskChecker {
   }
 
   /**
-   * From now on the backup's guest must find its data on the disk. If a power failure reverted a
-   * shared disk and the primary died before it could repeat the lost writes, two faults have
-   * coincided. The guest then finds what it would find after an ordinary power failure. A primary
-   * that hands the machine over is no fault.
+   * Notes a takeover, after which the backup's guest must find its data on the disk. If a power
+   * failure reverted a shared disk and the primary died before it could repeat the lost writes, two
+   * faults have coincided. The guest then finds what it would find after an ordinary power failure.
+   * A primary that hands the machine over is no fault.
    */
   void takenOver(Role role, boolean handedOver) {
     if (!separate() && !handedOver) {

@@ -269,7 +269,10 @@ final class Faults {
     injections.add(new Injection(at, "kill the " + role + " if spare", crash, at, () -> {}));
   }
 
-  /** Not a fault, but as sudden: the operator hands the machine over, or turns protection off. */
+  /**
+   * Schedules a planned change: the operator hands the machine over, or turns protection off. That
+   * is no fault, but it comes as suddenly.
+   */
   private void plannedChange(long at) {
     harmless = false;
     boolean handOver = random.chance(70);

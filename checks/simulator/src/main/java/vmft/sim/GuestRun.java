@@ -31,7 +31,9 @@ public final class GuestRun {
   /** The volume at the boot; null without one. */
   private final BlockContent[] blocks;
 
-  /** By index. An output that a power cut has kept back leaves a gap. */
+  /**
+   * The released outputs, by their index. An output that a power cut has kept back leaves a gap.
+   */
   private final NavigableMap<Long, SimGuest.Stamp> released = new TreeMap<>();
 
   /** How often each client has been told that its counter went up. */

@@ -34,17 +34,17 @@ final class Illness {
 
   enum State {
     HEALTHY,
-    /** It has been reset, and has not run since. */
+    /** The guest has been reset, and has not run since. */
     BOOTING,
-    /** It waits for its disk, and then computes, without a report or an answer. */
+    /** The guest waits for its disk, and then computes, without a report or an answer. */
     SLOW,
     /** A program has printed the last line of a panic, and then is slow. */
     PRETENDS,
-    /** Its supervisor hangs, but it answers clients. */
+    /** The guest's supervisor hangs, but the guest answers clients. */
     UNSUPERVISED,
     HUNG,
     PANICKED,
-    /** Its next block cannot retire an instruction. */
+    /** The guest's next block cannot retire an instruction. */
     DOOMED,
     CRASHED
   }

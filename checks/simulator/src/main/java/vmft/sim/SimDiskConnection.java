@@ -21,7 +21,9 @@ final class SimDiskConnection {
     default void ended(String reason) {}
   }
 
-  /** Empty for read-only access, which the fence ignores. */
+  /**
+   * The holder that has opened the disk. It is empty for read-only access, which the fence ignores.
+   */
   final Optional<Holder> holder;
 
   final Client client;

@@ -25,7 +25,10 @@ public final class SimFiles implements StoreFiles {
     private int length;
     private int synced;
 
-    /** With the zeros that are reserved behind {@link #length}: now, and at the last sync. */
+    /**
+     * The file's size now and at the last sync, including the zeros that are reserved after {@link
+     * #length}.
+     */
     private int size;
 
     private int syncedSize;
@@ -213,7 +216,7 @@ public final class SimFiles implements StoreFiles {
     return copy(onAccess, full);
   }
 
-  /** The same files on the disk of another host. */
+  /** Returns a copy of these files on the disk of another host. */
   public SimFiles copy(Runnable onAccess, BooleanSupplier full) {
     SimFiles copy = new SimFiles(random.fork(), onAccess, full, bug);
     files.forEach(

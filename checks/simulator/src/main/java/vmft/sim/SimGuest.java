@@ -61,7 +61,7 @@ final class SimGuest {
 
   private boolean timerSet;
 
-  /** Null for a guest without a supervisor, which is always well. */
+  /** The guest's health, or null for a guest without a supervisor, which is always well. */
   private Illness illness;
 
   /**

@@ -53,7 +53,7 @@ final class SimHost {
   private Replica replica;
   private DiskClient disk;
 
-  /** To the other replica; replaced when a new backup is admitted. */
+  /** The logging channel to the other replica. It is replaced when a new backup is admitted. */
   private SimLogChannel channel;
 
   private boolean crashed;
@@ -106,14 +106,17 @@ final class SimHost {
     return machine;
   }
 
-  /** Null if the machine has no disk. */
+  /** Returns the client of the machine's disk, or null if it has none. */
   DiskClient disk() {
     return disk;
   }
 
   // ---- time ------------------------------------------------------------------------------------
 
-  /** Within a turn, time advances with the instructions and actions of the replica. */
+  /**
+   * Returns the host's time. Within a turn, it advances with the instructions and actions of the
+   * replica.
+   */
   private long now() {
     return inTurn
         ? turnStart
@@ -183,7 +186,7 @@ final class SimHost {
     deposit(message instanceof Message.Acknowledgement ? arrival : (Deposit) arrival::applyTo);
   }
 
-  /** Null unless the replica has halted. */
+  /** Returns why the replica has halted, or null if it has not. */
   HaltCause haltCause() {
     return replica == null ? null : replica.haltCause();
   }

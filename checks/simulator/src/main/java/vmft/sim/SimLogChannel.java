@@ -93,7 +93,7 @@ final class SimLogChannel {
     private final SimRandom random;
     private final Stream stream;
 
-    /** If not, messages travel as objects, which is faster. */
+    /** Whether messages travel as bytes. If not, they travel as objects, which is faster. */
     private final boolean encoded;
 
     private final Frames.Encoder encoder = new Frames.Encoder(0);

@@ -86,7 +86,10 @@ final class SimSnapshots {
     state.putInt(from).putInt(to - from).putInt(packed.length).putBytes(packed);
   }
 
-  /** With the header of a real part, so that a store finds its end. */
+  /**
+   * Cuts the next part from a snapshot's bytes. The part has the header of a real one, so that a
+   * store finds its end.
+   */
   private static byte[] part(ByteBuffer unread) {
     int size = Math.max(MIN_PART_BYTES, unread.limit() / MAX_PARTS);
     byte[] body = new byte[Math.min(size, unread.remaining())];

@@ -61,7 +61,7 @@ final class SimStorage {
   }
 
   private static final class Block {
-    /** Oldest first. The first version is durable; reads return the last. */
+    /** The block's versions, oldest first. The first is durable, and reads return the last. */
     private final List<BlockContent> versions = new ArrayList<>(List.of(BlockContent.ZEROS));
 
     /** Versions removed from the front so far. */

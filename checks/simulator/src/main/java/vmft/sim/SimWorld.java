@@ -67,10 +67,10 @@ final class SimWorld {
 
   private Use diskUse = Use.SHARED;
 
-  /** Of the newest host that has opened a separate disk. */
+  /** The epoch of the newest host that has opened a separate disk. */
   private long separateEpoch = 1;
 
-  /** Null if seeds decide about everything. */
+  /** The workload and the checkers of a story, or null if the seed decides about everything. */
   private final Quiet quiet;
 
   /** New hosts have this version of the machine. It grows while the machine runs. */

@@ -25,7 +25,7 @@ public final class Simulation {
   /** Such a backup must replay the whole log before it powers off. */
   private static final long POWER_OFF_TIMEOUT = 10 * SECOND;
 
-  /** Far above any legitimate run; detects livelocks. */
+  /** The most steps of a run. It is far above any legitimate run, and detects livelocks. */
   private static final long MAX_STEPS = 3_000_000;
 
   private final SimWorld world;

@@ -175,7 +175,7 @@ public record Story(Rule without, List<String> lines, String truth) {
       }
     }
 
-    /** Only clients judge, so nothing is checked. */
+    /** Tells the story instead of checking it, because only the clients judge here. */
     private final class Narrator extends Checkers {
       Narrator(SimWorld world) {
         super(world);

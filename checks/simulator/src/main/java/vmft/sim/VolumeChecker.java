@@ -16,7 +16,10 @@ import vmft.sim.SimStorage.BlockContent;
 final class VolumeChecker implements DiskDevice.Observer {
   private final BlockContent[] blocks;
 
-  /** By outstanding read, then by block: a read may also see writes that overtake it. */
+  /**
+   * The contents that each outstanding read may return for each of its blocks. A read may also see
+   * writes that overtake it.
+   */
   private final Map<Long, List<Set<BlockContent>>> allowed = new HashMap<>();
 
   private final Consumer<DiskRequest> onChange;

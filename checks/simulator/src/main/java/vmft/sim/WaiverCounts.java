@@ -39,7 +39,10 @@ public final class WaiverCounts {
     report.waivers().forEach(it -> counts.merge(it, 1L, Long::sum));
   }
 
-  /** In percent of the seeds; a little above the rate that each waiver has today. */
+  /**
+   * Returns the percentage of seeds in which a waiver may apply. It is a little above the waiver's
+   * present rate.
+   */
   private double limit(Waiver waiver) {
     return switch (kind) {
       case FLEET ->

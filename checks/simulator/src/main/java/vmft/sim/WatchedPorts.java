@@ -9,7 +9,7 @@ import vmft.store.ConsoleTail;
 
 /** The ports of a replica whose guest may fall ill: it has a console and a watchdog. */
 final class WatchedPorts extends SimPorts implements Watchdog.Listener {
-  /** Enough for the last line of a panic. */
+  /** The bytes of the console that are kept, which are enough for the last line of a panic. */
   private static final int TAIL_BYTES = 100;
 
   private final SimHost host;

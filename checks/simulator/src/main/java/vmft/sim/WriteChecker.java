@@ -36,7 +36,8 @@ final class WriteChecker {
   private final List<OutputProduced> entriesReceived = new ArrayList<>();
 
   /**
-   * For each write released by the live replica: the position of its entry among those of writes.
+   * The position of each write that the live replica has released, among the log's entries for
+   * writes.
    */
   private final Map<Long, Integer> positions = new HashMap<>();
 

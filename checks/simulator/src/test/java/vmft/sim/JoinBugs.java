@@ -158,7 +158,7 @@ final class JoinBugs {
     };
   }
 
-  /** Not a bug but a fault: the first snapshot cannot be read to its end. */
+  /** Returns a fault, not a bug: the first snapshot cannot be read to its end. */
   static PlantedBug firstSnapshotIsUnreadable() {
     return new PlantedBug() {
       private boolean failed;
@@ -219,7 +219,7 @@ final class JoinBugs {
   }
 
   /**
-   * Not a bug but a fault: one of the two replicas dies at the n-th step of a change. Steps are the
+   * A fault, not a bug: one of the two replicas dies at the n-th step of a change. Steps are the
    * actions of both replicas, from the first message of the change until shortly after the last.
    */
   static final class KillDuringChange implements PlantedBug {

@@ -27,16 +27,18 @@ class KillEverywhereTest {
   private static final long BACKUP_READS_SHARED_DISK = 3027;
   private static final long SEPARATE_DISKS = 5996;
 
-  /** Without faults, and dead hosts are replaced. */
+  /** A seed without faults, in which dead hosts are replaced. */
   private static final long JOIN = 671;
 
   /** The new host has a newer release, which takes the machine over instead of protecting it. */
   private static final long NEWER_RELEASE = 3907;
 
-  /** As JOIN, and no later host has a newer release, which would take over. */
+  /**
+   * A seed like {@link #JOIN}, in which no later host has a newer release, which would take over.
+   */
   private static final long REPEATED_JOIN = 1144;
 
-  /** The same with separate disks. */
+  /** A seed like {@link #REPEATED_JOIN}, with separate disks. */
   private static final long JOIN_WITH_COPY_OF_DISK = 13152;
 
   @ParameterizedTest(name = "seed {0}")
@@ -107,7 +109,10 @@ class KillEverywhereTest {
     }
   }
 
-  /** As in a join, and whichever replica dies later, the other one has a right to the machine. */
+  /**
+   * Kills a replica at any step of a newer release's takeover, as in a join. Whichever replica dies
+   * later, the other one has a right to the machine.
+   */
   @ParameterizedTest
   @EnumSource(Role.class)
   void survivesAnyDeathWhileANewerReleaseTakesOver(Role victim) {

@@ -309,7 +309,7 @@ final class PlantedBugs {
   }
 
   /**
-   * Not a bug but a fault: kills a host just before its n-th step. Steps are the actions of the
+   * A fault, not a bug: it kills a host just before its n-th step. Steps are the actions of the
    * replica, and the stages of its disk requests in the guest, at the server and on the way back.
    */
   static final class KillAtStep implements PlantedBug {

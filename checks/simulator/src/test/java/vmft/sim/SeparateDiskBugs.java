@@ -130,7 +130,10 @@ final class SeparateDiskBugs {
     };
   }
 
-  /** After a takeover, waits for answers that the disk gave before it. */
+  /**
+   * Returns a bug in which the new primary waits for answers that the disk gave before the
+   * takeover.
+   */
   static PlantedBug forgetsDiskAnswersAtTakeover() {
     return new BackupDiskBug() {
       private boolean forgets;
@@ -266,7 +269,7 @@ final class SeparateDiskBugs {
 
   static PlantedBug backupDiskNeverAnswers() {
     return new BackupDiskBug() {
-      /** It answers the first request, or the machine would not start. */
+      /** Passes on only the first request, without which the machine would not start. */
       @Override
       void submit(DiskRequest request) {
         if (request.number() < 0) {

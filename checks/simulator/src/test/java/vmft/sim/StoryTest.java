@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** What is told without a rule is tested with docs/tutorials/PAPER.md. */
 class StoryTest {
-  /** So only the missing rule can be the reason for a lie. */
+  /** With all rules, no client is lied to. So only the missing rule can be the reason for a lie. */
   @ParameterizedTest
   @EnumSource(Rule.class)
   void nobodyIsLiedToWithAllRules(Rule rule) {

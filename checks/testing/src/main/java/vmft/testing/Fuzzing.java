@@ -32,7 +32,10 @@ public final class Fuzzing {
     }
   }
 
-  /** Never thrown: targets catch the refusals that they expect. */
+  /**
+   * An exception that is never thrown, for targets that catch the refusals that they expect
+   * themselves.
+   */
   private static final class NoRefusal extends Exception {}
 
   /** Runs one input, and fails if it allocates too much. */

@@ -99,7 +99,7 @@ public final class HostileInput {
     }
   }
 
-  /** Like {@link #feedTo}, for a parser of text without line ends. */
+  /** Feeds a parser of text without line ends, as {@link #feedTo} feeds one of bytes. */
   public void feedTextTo(Consumer<String> parser) {
     feedTo(
         bytes ->

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 public final class Seed {
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
-  /** Also for flags: 1 is true. */
+  /** Appends choices. A flag is a choice too, with 1 for true. */
   public Seed pick(int... choices) {
     for (int choice : choices) {
       out.write(choice);
@@ -16,7 +16,7 @@ public final class Seed {
     return this;
   }
 
-  /** Also for {@link Steps#upTo}. */
+  /** Appends numbers, which {@link Steps#upTo} can read too. */
   public Seed number(long... values) {
     for (long value : values) {
       out.write(0);

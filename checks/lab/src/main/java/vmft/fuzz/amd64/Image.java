@@ -14,7 +14,9 @@ import vmft.amd64.Reg;
 final class Image {
   static final int PAGE = 4096;
 
-  /** By virtual page: what ring 3 may do. It may execute, write, only read, or nothing. */
+  /**
+   * The rights of ring 3 for each virtual page: it may execute, write, only read, or do nothing.
+   */
   static final String PAGES = "--------xxxx--wwr---------------";
 
   static final int BYTES = PAGES.length() * PAGE;
@@ -38,13 +40,16 @@ final class Image {
   /** A valid operand of {@code xrstor}. */
   static final int SAVE_AREA = READ_ONLY + 1024;
 
-  /** Small indexes for gathers. */
+  /** The address of a table of small indexes for gathers. */
   static final int INDEXES = READ_ONLY + 2048;
 
   /** Control words of x87 that mask all exceptions. Few random ones do. */
   static final int CONTROL_WORDS = READ_ONLY + 3072;
 
-  /** By an offset in the code: the offset at which the guest continues after a fault there. */
+  /**
+   * The address of a table that has, for each offset in the code, the offset at which the guest
+   * continues after a fault there.
+   */
   static final int RESUMPTIONS = BASE + 24 * PAGE;
 
   static final int HANDLER_BYTES = 16;

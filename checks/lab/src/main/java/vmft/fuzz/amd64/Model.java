@@ -26,7 +26,10 @@ final class Model {
           CpuidFeature.class,
           "FPU(287|387)? MMX FXSR XSAVE SSE[23]? SSSE3 SSE4_[12] AVX2? FMA F16C AES PCLMULQDQ");
 
-  /** These show or change the state of the system, which differs between host and machine. */
+  /**
+   * The instructions that show or change the state of the system, which differs between host and
+   * machine.
+   */
   private static final BitSet SYSTEM =
       Iced.named(
           Code.class,
@@ -66,7 +69,7 @@ final class Model {
 
   static final int[] BRANCHES = IntStream.of(USER).filter(Code::isJccShortOrNear).toArray();
 
-  /** For kernels, and for programs that look at the system. */
+  /** The instructions for kernels, and for programs that look at the system. */
   static final int[] PRIVILEGED =
       IntStream.of(ALL)
           .filter(

@@ -22,7 +22,7 @@ import vmft.engine.GuestMemory;
 
 /** The host's processor, which executes single instructions in a child process; see step.c. */
 final class NativeProcessor implements AutoCloseable {
-  /** In place of the vector of a fault. */
+  /** The result for an instruction that has retired, in place of a fault's vector. */
   static final int RETIRED = -1;
 
   // Words of step.c's struct exchange

@@ -36,7 +36,7 @@ import vmft.amd64.jit.verifier.Iced;
 
 /** Draws encodings of instructions, and the moves before them that make their operands useful. */
 final class RandomCode {
-  /** More than an instruction needs together with its moves. */
+  /** An upper limit for the size of an instruction together with its moves. */
   static final int MAX_BYTES = 112;
 
   private static final int ATTEMPTS = 3000;
@@ -84,7 +84,7 @@ final class RandomCode {
   /** Where calls have left their return addresses. */
   private final Deque<Long> calls = new ArrayDeque<>();
 
-  // Of the present instruction
+  // These fields describe the present instruction.
   private final Map<Integer, Long> registers = new TreeMap<>();
   private final List<byte[]> pieces = new ArrayList<>();
   private long address;

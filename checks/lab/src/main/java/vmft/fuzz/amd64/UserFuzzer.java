@@ -208,7 +208,10 @@ public final class UserFuzzer implements Amd64Fuzzer {
       return "";
     }
 
-    /** Twice the same, so that linked code runs too, and once with other registers. */
+    /**
+     * Returns three episodes: the same one twice, so that linked code runs too, and one with other
+     * registers.
+     */
     List<Episode> episodes() {
       Episode same = new Episode(image.ram, start, engine.count());
       return List.of(

@@ -24,7 +24,7 @@ final class Waivers {
     PASSED_DENORMAL(1),
     PARTIAL_WORK(12);
 
-    /** Its limit, in a thousand comparisons. */
+    /** How often the waiver may apply in a thousand comparisons. */
     private final int perMille;
 
     Rule(int perMille) {

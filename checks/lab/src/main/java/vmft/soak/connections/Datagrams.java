@@ -19,7 +19,10 @@ import java.util.stream.Stream;
 final class Datagrams {
   private static final int LARGEST = 65_507;
 
-  /** Around the ends of the smallest frame, of the first fragments, and of a datagram. */
+  /**
+   * The sizes of datagrams to try. They lie around the limits of the smallest frame, of the first
+   * fragments, and of a datagram.
+   */
   private static final List<Integer> EDGES =
       List.of(1, 17, 18, 19, 512, 1452, 1453, 1472, 1473, 2952, 2953, 4000, LARGEST, 0);
 
@@ -38,7 +41,7 @@ final class Datagrams {
     }
   }
 
-  /** Small requests, with answers of these sizes. */
+  /** Sends small requests that ask for answers of these sizes. */
   static void answers(Client client, int port, int... sizes)
       throws IOException, InterruptedException {
     for (int size : sizes) {

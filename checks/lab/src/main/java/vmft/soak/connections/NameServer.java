@@ -35,7 +35,7 @@ final class NameServer implements Closeable {
   /** A first label. */
   enum Name {
     SMALL(2),
-    /** Its answer needs TCP. */
+    /** A name whose answer is so large that it needs TCP. */
     LARGE(150),
     /** The first server is silent about it, as if it were down. */
     SECOND(1),

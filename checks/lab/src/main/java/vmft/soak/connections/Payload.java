@@ -41,7 +41,7 @@ record Payload(long offset, int size) {
         .toList();
   }
 
-  /** Only for a payload of at most one chunk. */
+  /** Returns the payload's bytes. The payload must not be longer than one chunk. */
   byte[] bytes() {
     int start = (int) (offset % PERIOD);
     return Arrays.copyOfRange(PATTERN, start, start + size);
@@ -58,7 +58,7 @@ record Payload(long offset, int size) {
     }
   }
 
-  /** As arguments of the server's steps. */
+  /** Returns offset and size, as the server's steps take them. */
   @Override
   public String toString() {
     return offset + " " + size;

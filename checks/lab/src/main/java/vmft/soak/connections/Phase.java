@@ -10,12 +10,15 @@ import vmft.cluster.Await;
 final class Phase {
   private static final Duration CALM_PATIENCE = Duration.ofSeconds(60);
 
-  /** Longer than TCP's longest retransmission timeout. */
+  /**
+   * The silence after which a connection counts as hung. It is longer than TCP's longest
+   * retransmission timeout.
+   */
   private static final Duration HANG = Duration.ofSeconds(150);
 
   private final Duration longestOutage;
 
-  /** For each steady stream, when it last made progress, on the clock of System.nanoTime. */
+  /** The time at which each steady stream last made progress, on the clock of System.nanoTime. */
   private final Map<String, Long> progress = new ConcurrentHashMap<>();
 
   private int outages;

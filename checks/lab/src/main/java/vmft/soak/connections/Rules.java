@@ -12,18 +12,24 @@ import java.util.List;
 
 /** What a network must do. A rule belongs here only if a plain Linux socket obeys it. */
 final class Rules {
-  /** More than Linux tracks by default in a guest of 512 MiB. */
+  /**
+   * The number of connections in a crowd, which is more than Linux tracks by default in a guest of
+   * 512 MiB.
+   */
   private static final int CROWD = 6_000;
 
   private static final Duration READER_PAUSE = Duration.ofSeconds(70);
 
   /** When a rule runs. */
   enum Timing {
-    /** Once in the calm phase, and then into each outage. */
+    /** The rule runs once in the calm phase, and then into each outage. */
     BRIEF,
-    /** Only in the calm phase: an outage may cost a reset, or the first packets of a connection. */
+    /**
+     * The rule applies only in the calm phase, because an outage may cost a reset or the first
+     * packets of a connection.
+     */
     CALM,
-    /** Once in each phase, from its start. */
+    /** The rule runs once in each phase, from its start. */
     LASTING,
     /** Last in the calm phase, one at a time: an overflowing table would fail other rules. */
     CROWD
@@ -34,7 +40,7 @@ final class Rules {
     void run(Client client) throws IOException, InterruptedException;
   }
 
-  /** The same on one connection, whichever end has opened it. */
+  /** Traffic on one connection, whichever end has opened it. It throws if the rule is broken. */
   private interface Dialogue {
     void run(Client client, Conversation server) throws IOException, InterruptedException;
   }

@@ -13,7 +13,7 @@ final class Site implements Closeable {
   /** The witness, where this process runs. It is also the router of hosts and guests. */
   static final String CLIENT = "10.77.0.3";
 
-  /** In the network that a guest with published ports takes for its own. */
+  /** A client's address within the network that a guest with published ports takes for its own. */
   static final String CLOUD_CLIENT = "10.0.2.77";
 
   static final int CLOSED_PORT = 9;

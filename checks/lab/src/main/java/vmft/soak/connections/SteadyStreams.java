@@ -9,7 +9,7 @@ import vmft.cluster.ConsoleProcess;
 
 /** Connections that carry data for a whole phase, so that each takeover loses some of it. */
 final class SteadyStreams {
-  /** Shorter than the loss of frames before a takeover. */
+  /** The interval between two messages. It is shorter than the loss of frames before a takeover. */
   static final int INTERVAL_MILLIS = 500;
 
   private static final int BURST_BYTES = 8_000;

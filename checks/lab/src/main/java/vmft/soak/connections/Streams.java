@@ -10,7 +10,7 @@ import vmft.cluster.Programs;
 
 /** The traffic of the rules about single TCP connections. */
 final class Streams {
-  /** More than all buffers between server and client hold. */
+  /** A number of bytes that is more than all buffers between server and client hold. */
   private static final int WINDOW_FILLER_BYTES = 12_000_000;
 
   private static final Duration LONGEST_STALL = Duration.ofSeconds(8);
@@ -41,7 +41,7 @@ final class Streams {
     }
   }
 
-  /** Like a consumer of a message broker: small receipts cross a backlog of messages. */
+  /** Acts like a consumer of a message broker, whose small receipts cross a backlog of messages. */
   static void consumer(Client client) throws IOException, InterruptedException {
     int count = 1_000;
     int perBurst = 20;
@@ -65,7 +65,10 @@ final class Streams {
     server.expectLine("ok");
   }
 
-  /** The same from each host. Loopback has other segment sizes and windows than a cable. */
+  /**
+   * Runs such a consumer on each host, because loopback has other segment sizes and windows than a
+   * cable.
+   */
   static void consumersOnHosts(Client client, String address)
       throws IOException, InterruptedException {
     String script = Programs.source(Streams.class, "consumer.py");

@@ -6,7 +6,7 @@ import vmft.cluster.HostGroup;
 
 /** One server under test: a kind of guest, and the way in to it. */
 public record Target(Way way, Kind kind) {
-  /** The same server on a host, without vmft. */
+  /** The server on a plain host, without vmft, with which the guests are compared. */
   static final Target REFERENCE = new Target(null, null);
 
   /** How clients reach a machine. */
@@ -62,7 +62,7 @@ public record Target(Way way, Kind kind) {
     return "fd77::" + lastByte();
   }
 
-  /** For steps over TCP, and for datagrams. */
+  /** Returns the server's port for steps over TCP and for datagrams. */
   int port() {
     return 21_000 + 10 * number();
   }

@@ -19,7 +19,7 @@ final class Verdicts {
   private final Screen screen;
   private final Map<String, Integer> passes = new TreeMap<>();
 
-  /** By claim, then by target. */
+  /** The failures, by claim and then by target. */
   private final Map<String, Map<String, String>> failures = new HashMap<>();
 
   private final Map<String, LongAdder> checkedBytes = new ConcurrentHashMap<>();
@@ -78,7 +78,7 @@ final class Verdicts {
     return proof;
   }
 
-  /** Of TCP, for each target. */
+  /** Returns the number of TCP bytes that have been checked for each target. */
   Map<String, Long> checkedBytes() {
     Map<String, Long> sums = new TreeMap<>();
     checkedBytes.forEach((target, bytes) -> sums.put(target, bytes.sum()));

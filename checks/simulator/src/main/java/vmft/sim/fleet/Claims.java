@@ -23,7 +23,9 @@ record Claims(long term, Holder holder, List<BackupRecord> backups, List<StoreRe
         .toList();
   }
 
-  /** Without those that their hosts have given up. */
+  /**
+   * Returns the stores of the holder and the backups, without those that their hosts have given up.
+   */
   List<Copy> stores() {
     return Stream.concat(
             Stream.of(new Copy(holder.host(), holder.store())),

@@ -15,7 +15,10 @@ final class Clones {
   private final HostFaults faults;
   private final Operators operators;
 
-  /** Not the world's, so that these faults leave the runs alone in which they do not strike. */
+  /**
+   * The random source of these faults. It is not the world's, so that runs in which they do not
+   * strike stay the same.
+   */
   private final SimRandom random;
 
   Clones(World world, HostFaults faults, Operators operators, SimRandom random) {

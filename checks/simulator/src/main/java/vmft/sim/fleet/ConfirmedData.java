@@ -17,13 +17,15 @@ import vmft.sim.fleet.Folder.Ledger;
  * destroys their last copy.
  */
 final class ConfirmedData {
-  /** Of the volume; null without one. */
+  /** The confirmed writes of the machine's volume, or null if it has none. */
   Ledger ledger;
 
-  /** Of volumes that a start has left behind, because their hosts were silent. */
+  /** The ledgers of volumes that a start has left behind because their hosts were silent. */
   final List<Ledger> abandoned = new ArrayList<>();
 
-  /** The same for memories; each is the ids of the files that have it. */
+  /**
+   * The memories that a start has left behind. Each is the set of ids of the files that have it.
+   */
   final List<Set<String>> abandonedMemories = new ArrayList<>();
 
   /** The store that each fetched one stems from, until a replica continues the machine. */
@@ -209,7 +211,7 @@ final class ConfirmedData {
     return allFolders().flatMap(Folder::disks).anyMatch(it -> it.hasAllOf(writes));
   }
 
-  /** With those that are out of reach for a while. */
+  /** Returns all folders of the machine, including those that are out of reach for a while. */
   private Stream<Folder> allFolders() {
     return Stream.concat(world.nodes.stream(), world.givenUp.stream())
         .flatMap(it -> Stream.of(it.folders, it.unmounted))

@@ -103,7 +103,10 @@ record DiskSurvey(World world, Truth truth, Blueprint blueprint, Claims claims) 
             .isPresent();
   }
 
-  /** Also true if the machine is to boot, and this host may do that. */
+  /**
+   * Whether a host has the machine's memory. That also counts as true if the machine is to boot,
+   * and this host may boot it.
+   */
   private boolean hasMemory(Node node) {
     if (files(node).saved.containsKey(claims.holder().replica())) {
       return true;

@@ -41,7 +41,7 @@ final class DurablePorts implements ReplicaPorts {
   /** Requests to the volume. A joining backup's first one copies it. */
   private final Stream requests;
 
-  /** Those that are open. */
+  /** The open channels to the replica's partners. */
   private final Map<ReplicaId, End> channels = new LinkedHashMap<>();
 
   boolean diskCurrent;
@@ -52,7 +52,10 @@ final class DurablePorts implements ReplicaPorts {
         new Stream(world.queue, () -> this.other.replica().node.reaches(own.node));
     private End other;
 
-    /** Null until the replica has accepted it. */
+    /**
+     * The id of the replica that joins through this end, or null until this replica has accepted
+     * it.
+     */
     private ReplicaId id;
 
     void receive(Message message) {

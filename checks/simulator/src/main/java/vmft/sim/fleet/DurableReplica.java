@@ -60,7 +60,10 @@ import vmft.store.StoreException;
  * for their threads.
  */
 final class DurableReplica extends SimReplica {
-  /** Not that of the build: its length moves the places where a power cut tears a file. */
+  /**
+   * The release that simulated replicas report. It is not the build's, whose length would move the
+   * places where a power cut tears a file.
+   */
   private static final String RELEASE = "0.0.0-sim+" + "0".repeat(40);
 
   private static final long NANOS_PER_INSTRUCTION = 5 * MICROSECOND;
@@ -91,7 +94,7 @@ final class DurableReplica extends SimReplica {
   /** Where the machine stands when it starts. */
   private Checkpoint origin = new Checkpoint(0, 0, 0);
 
-  /** Null until it has won its first term, or has asked to join. */
+  /** The real replica, or null until this one has won its first term or has asked to join. */
   private Replica replica;
 
   private boolean savedInStore;
@@ -341,7 +344,7 @@ final class DurableReplica extends SimReplica {
 
   // ---- the replica's thread --------------------------------------------------------------------
 
-  /** Within a turn, time advances with the guest. */
+  /** Returns the replica's time. Within a turn, it advances with the guest. */
   private long now() {
     long ran = replica == null ? 0 : machine.count() - turnCount;
     return Math.max(world.now(), busyUntil) + ran * NANOS_PER_INSTRUCTION;

@@ -13,7 +13,10 @@ import vmft.sim.Violation;
 
 /** One run of a fleet: machines are created, faults and commands rain on them, then all heals. */
 public final class FleetSimulation {
-  /** Enough for a shutdown that has just begun, and for its host to return. */
+  /**
+   * The time in which the faults end. It is enough for a shutdown that has just begun, and for its
+   * host to return.
+   */
   private static final long END_OF_FAULTS = 240 * SECOND;
 
   /** A restart, the turns of all hosts, and the longest pause between two attempts. */
@@ -34,7 +37,9 @@ public final class FleetSimulation {
   public enum Focus {
     /** Several machines of all kinds, and many commands. */
     FLEET,
-    /** The same with replicas that take no second backup. Every tenth seed of a fleet has such. */
+    /**
+     * A fleet whose replicas take no second backup. Every tenth seed of a fleet has such replicas.
+     */
     PAIRS,
     /** A fleet whose arbiter reports no changes, like that of 1.0.0. So is every tenth seed. */
     POLLING,

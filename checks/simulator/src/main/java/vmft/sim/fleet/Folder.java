@@ -120,7 +120,7 @@ final class Folder implements MachineFiles {
     /** Written, but not committed; null if there is none. */
     Saved unfinished;
 
-    /** Null until a replica or a command has remembered it. */
+    /** The machine's blueprint, or null until a replica or a command has remembered it. */
     Blueprint blueprint;
 
     long recordedTerm;
@@ -178,12 +178,12 @@ final class Folder implements MachineFiles {
     return copy;
   }
 
-  /** Null if none runs. */
+  /** Returns the replica that runs in this folder, or null. */
   SimReplica replica() {
     return isLocked() && owner instanceof ReplicaProcess process ? process.replica : null;
   }
 
-  /** Empty if there are no such files. */
+  /** Returns the files of the blueprint's life, or an empty life if there are none. */
   Life life(Blueprint blueprint) {
     awaitDisk();
     Life life = lives.get(blueprint.life());

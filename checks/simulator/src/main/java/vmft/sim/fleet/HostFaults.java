@@ -11,7 +11,7 @@ import vmft.tas.Majority;
 
 /** What befalls the hosts. */
 final class HostFaults {
-  /** Then systemd kills what is left. */
+  /** The time limit of a shutdown, after which systemd kills what is left. */
   private static final long SHUTDOWN = 120 * SECOND;
 
   private static final int FEWEST_HOSTS = 3;
@@ -71,7 +71,10 @@ final class HostFaults {
     }
   }
 
-  /** For a while, a host has too little room for a volume, or no card in the clients' network. */
+  /**
+   * Leaves a host for a while with too little room for a volume, or without a card in the clients'
+   * network.
+   */
   void strikeEquipment() {
     Node node = world.nodes.get(random.below(world.nodes.size()));
     if (random.chance(50)) {
@@ -298,7 +301,7 @@ final class HostFaults {
     world.queue.after(aWhile(), () -> start(node));
   }
 
-  /** After a while, the operator cancels the drain. */
+  /** Starts to drain a host. The operator cancels the drain after a while. */
   private void drain(Node node) {
     if (node.votes() && !node.shuttingDown) {
       begin(node, "drains");

@@ -16,7 +16,10 @@ final class LyingCache {
   private final World world;
   private final HostFaults faults;
 
-  /** Its own, so that a seed without this fault keeps its story. */
+  /**
+   * The random source of this fault. It is separate, so that a seed without the fault keeps its
+   * story.
+   */
   private final SimRandom random;
 
   LyingCache(World world, HostFaults faults, SimRandom random) {

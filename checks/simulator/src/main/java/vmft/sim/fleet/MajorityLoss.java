@@ -16,7 +16,7 @@ final class MajorityLoss {
   private final HostFaults faults;
   private final SimRandom random;
 
-  /** Of the lost hosts, if they run on. */
+  /** The world of the lost hosts, if they run on. */
   private Optional<World> apart = Optional.empty();
 
   MajorityLoss(World world, HostFaults faults) {

@@ -97,7 +97,7 @@ final class ModelReplica extends SimReplica {
     return replica.state == ReplicaState.JOINING || replica.state == ReplicaState.BACKUP;
   }
 
-  /** Null if there is none. */
+  /** Returns a backup other than this one, or null if there is none. */
   private SimReplica backupBesides(SimReplica one) {
     return backups.stream().filter(it -> it != one).findFirst().orElse(null);
   }
@@ -328,7 +328,7 @@ final class ModelReplica extends SimReplica {
     }
   }
 
-  /** Like every planned change, it is refused unless the arbiter answers. */
+  /** Makes a planned change. Like a real one, it is refused unless the arbiter answers. */
   @Override
   public Promise<Optional<String>> change(Kind kind) {
     if (state != ReplicaState.PRIMARY) {
@@ -364,7 +364,10 @@ final class ModelReplica extends SimReplica {
     return world.arbiter.answers(backup.node);
   }
 
-  /** Only a host that is not slow itself can tell that another one is. */
+  /**
+   * Returns a backup's entry in the roster. Only a host that is not slow itself can tell that
+   * another one is.
+   */
   private Roster.Entry entryOf(SimReplica backup) {
     Roster.Pace pace = backup.node.stalledUntil > 0 ? Roster.Pace.SLOW : Roster.Pace.PROMPT;
     return new Roster.Entry(

@@ -47,7 +47,7 @@ final class Node {
 
   final Equipment equipment = new Equipment(this);
 
-  /** Its build of the guest. */
+  /** The host's build of the guest. */
   String guest = "g1";
 
   boolean powered = true;
@@ -56,7 +56,10 @@ final class Node {
   boolean wasWiped;
   long frozenUntil;
 
-  /** Its processes take no step until then, which is too soon for a question to time out. */
+  /**
+   * The time until which the host's processes take no step. A stall is too short for a question to
+   * time out.
+   */
   long stalledUntil;
 
   /** Last night's copy of its folders; null if there is none. */
@@ -90,13 +93,15 @@ final class Node {
 
   Crash crash;
 
-  /** Null before the first start. */
+  /** The host's service, or null before its first start. */
   HostProcess service;
 
-  /** Since when its disk works, and all its processes run and reach the arbiter. */
+  /**
+   * The time since which the host's disk works, and all its processes run and reach the arbiter.
+   */
   long wellSince;
 
-  /** By machine, the last line about it that this host has logged. */
+  /** The last line that this host has logged about each machine. */
   final Map<String, String> lastWords = new HashMap<>();
 
   Node(String name, boolean witness) {

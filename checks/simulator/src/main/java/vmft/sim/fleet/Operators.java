@@ -142,7 +142,9 @@ final class Operators {
     return Optional.of(CommandProcess.up(world, node, name, plain));
   }
 
-  /** 0 leaves the option out. */
+  /**
+   * Returns a random value for the option that sets the number of backups. 0 leaves the option out.
+   */
   private int anyBackups() {
     return world.onlyPairs || world.nodes.stream().filter(it -> !it.witness).count() < 3
         ? 0

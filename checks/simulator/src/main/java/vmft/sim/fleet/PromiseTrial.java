@@ -26,7 +26,7 @@ record PromiseTrial(World world, HostFaults faults) {
   /** The silence limit, an election and a claim, all on slow hosts. */
   private static final long TAKEOVER = 30 * SECOND;
 
-  /** About as long as a drain takes. */
+  /** The typical duration of a drain. */
   private static final long DRAIN = 20 * SECOND;
 
   /** A slow host runs for a tenth of each such period. */

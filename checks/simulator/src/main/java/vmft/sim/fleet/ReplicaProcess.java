@@ -20,7 +20,7 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   final Folder folder;
   final boolean invited;
 
-  /** Null while none runs. */
+  /** The replica that runs in this process, or null. */
   SimReplica replica;
 
   boolean shuttingDown;

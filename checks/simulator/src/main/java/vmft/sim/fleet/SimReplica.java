@@ -47,7 +47,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   final Blueprint blueprint;
   final long decidedAt;
 
-  /** Its copy or the shared disk; null without one. */
+  /** The replica's copy of the volume, or the shared disk; null if the machine has neither. */
   Disk disk;
 
   /** The writes that it continues; null without a disk. */
@@ -56,7 +56,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   /** The live replica that it joins or follows; null once it is live itself. */
   SimReplica primary;
 
-  /** Those that its outputs wait for. */
+  /** The backups for which the replica's outputs wait. */
   List<SimReplica> backups = List.of();
 
   /** What it has saved; null until it has. */
@@ -203,7 +203,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
     return process.attempt(claim, timeout);
   }
 
-  /** Empty without a majority. */
+  /** Asks the arbiter who holds the machine. The result is empty if no majority answers. */
   final Promise<Optional<TermHolder>> readHolder() {
     return process
         .read(truth.name)

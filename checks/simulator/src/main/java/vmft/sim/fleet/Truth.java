@@ -44,7 +44,7 @@ final class Truth {
 
   final ConfirmedData data;
 
-  /** By id, also those that have ended. */
+  /** All replicas of the machine by their id, including those that have ended. */
   final Map<String, SimReplica> replicas = new HashMap<>();
 
   private final World world;
@@ -495,7 +495,10 @@ final class Truth {
         .forEach(it -> data.unrecordedStores.addAll(it.memoryIds()));
   }
 
-  /** If {@code vmft recover} ends before its claim, the files stay aside until it is repeated. */
+  /**
+   * Notes that {@code vmft recover} moves files. If it ends before its claim, they stay aside until
+   * it is repeated.
+   */
   void onRecoveryMovesFiles() {
     setback = Waiver.CHOSEN_COPY;
   }

@@ -164,7 +164,7 @@ final class World {
     return Optional.ofNullable(listeners.get(address)).filter(it -> it.answers(from));
   }
 
-  /** The same, if it is one of this machine. */
+  /** Returns the replica that answers a host at an address, if it belongs to this machine. */
   Optional<SimReplica> replicaAt(Node from, HostAndPort address, String machine) {
     return replicaAt(from, address).filter(it -> it.truth.name.equals(machine));
   }
@@ -232,7 +232,9 @@ final class World {
               Duration.ofMillis(random.between(500, 10_000))));
     }
 
-    /** As in release 1.1, which sends a batch for each output at once. */
+    /**
+     * Returns these settings as release 1.1 has them, which sends a batch for each output at once.
+     */
     DurableSettings withoutBusyInterval() {
       ProtocolSettings.Log log = settings.log();
       var eager =

@@ -10,9 +10,9 @@ import vmft.sim.Violation;
 import vmft.sim.Waiver;
 
 /**
- * While one intact copy of a block exists, the guest never reads another value, and that copy is
- * never overwritten. The checks know what the guest has written, what the files have, and which
- * faults have struck. They read no checksum.
+ * Checks that, while one intact copy of a block exists, the guest never reads another value, and
+ * that copy is never overwritten. The checks know what the guest has written, what the files have,
+ * and which faults have struck. They read no checksum.
  */
 final class BlockChecker {
   /** A broken promise has an excuse. What the guest should read is unknown from then on. */

@@ -34,7 +34,7 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
   private final SimRandom random;
   private final VolumeBug bug;
 
-  /** Null while no replica runs here. */
+  /** The open volume, or null while no replica runs here. */
   CheckedImage checked;
 
   boolean hasPower = true;
@@ -51,7 +51,7 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
   /** The blocks that joins have kept. */
   final List<byte[]> replaced = new ArrayList<>();
 
-  /** Since the last change; no zone is hot after two. */
+  /** The number of coolings since the last change. No zone is hot after two. */
   int coolings;
 
   /** Whether the last process was killed while zones may have been hot. */

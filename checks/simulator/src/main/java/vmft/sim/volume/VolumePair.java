@@ -64,7 +64,7 @@ final class VolumePair {
 
   private final Deque<Request> log = new ArrayDeque<>();
 
-  /** Null unless the other copy is joining. */
+  /** The copying for a join, or null unless the other copy is joining. */
   private ImageCopy join;
 
   private CopyOrder order;

@@ -36,7 +36,7 @@ public final class VolumeSimulation {
   /** What a backup program has saved of each file. */
   private final Map<FaultyFile, byte[]> past = new HashMap<>();
 
-  /** Of the disks; a quarter of the runs has none. */
+  /** The number of faults that the disks will still have. A quarter of the runs has none. */
   private int faultsLeft;
 
   private final boolean tablesFail;
@@ -249,7 +249,7 @@ public final class VolumeSimulation {
     }
   }
 
-  /** Once all faults have ended, the machine gets a backup, and a scrub makes both copies equal. */
+  /** Ends all faults. The machine then gets a backup, and a scrub makes both copies equal. */
   private void settle() throws IOException {
     tell("the faults end");
     for (SimCopy copy : copies) {

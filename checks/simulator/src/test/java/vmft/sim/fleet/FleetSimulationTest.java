@@ -53,7 +53,10 @@ import vmft.tas.Reached;
 class FleetSimulationTest {
   private static final int SEEDS = 300;
 
-  /** Enough for the rarest planted bug by far, whatever the random sequence. */
+  /**
+   * The number of seeds to search. It is by far enough for the rarest planted bug, whatever the
+   * random sequence.
+   */
   private static final int SEARCH = 5_000;
 
   private static Report run(long seed) {
@@ -340,7 +343,9 @@ class FleetSimulationTest {
         .noneMatch(it -> it.contains(" reaches ["));
   }
 
-  /** Its primary does not say how much room it needs, so only a failed copy shows that. */
+  /**
+   * The primary in this seed does not say how much room it needs, so only a failed copy shows that.
+   */
   @Test
   void upInTheForegroundStopsRepeatingACopyThatDoesNotFit() {
     List<String> story = new ArrayList<>();

@@ -62,7 +62,7 @@ class LyingCacheTest {
     return LongStream.range(0, 200).mapToObj(seed -> run(seed, settings, bugs));
   }
 
-  /** Only syncs fail, and the power. */
+  /** Runs a seed in which only syncs and the power fail. */
   private static Report run(long seed, Map<Setting, String> settings, Bugs bugs) {
     List<Node> nodes = List.of(new Node("a", false), new Node("b", false), new Node("c", true));
     World world = new World(new SimRandom(SimRandom.mix(seed)), nodes, bugs, null);

@@ -23,7 +23,10 @@ import vmft.sim.fleet.FleetSimulation.Focus;
 class StoreSimulationTest {
   private static final int SEEDS = 150;
 
-  /** Enough for the rarest planted bug by far, whatever the random sequence. */
+  /**
+   * The number of seeds to search. It is by far enough for the rarest planted bug, whatever the
+   * random sequence.
+   */
   private static final int SEARCH = 1_000;
 
   @Test
