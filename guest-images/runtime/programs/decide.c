@@ -3,7 +3,8 @@
 enum {
   SECOND = 1000,
   PREPARE_AGAIN = 2 * SECOND, // a full volume can get room again
-  STABLE = 10 * SECOND,       // the pause before a restart doubles while a service ends sooner
+  // A service that has run this long is stable. A shorter run doubles the pause before its restart.
+  STABLE = 10 * SECOND,
   MAX_PAUSE_SECONDS = 30,
   UNKILLABLE = 10 * SECOND, // a process that waits for a dead disk must not keep the machine on
   KILL = 9,

@@ -12,7 +12,10 @@ import vmft.core.ByteRange;
  * replayed guest has written. Not thread-safe.
  */
 public final class CopyOrder {
-  /** Enough to keep two disk servers and the network between them busy. */
+  /**
+   * The most chunks that are copied at once, which is enough to keep two disk servers and the
+   * network between them busy.
+   */
   static final int MAX_COPYING = 4;
 
   private final int chunks;

@@ -35,7 +35,7 @@ import vmft.volume.Layout;
  * <p>A newer release repeats no writes. It {@linkplain #copyAgain copies again} what they changed.
  */
 public final class CopyingDiskLink implements DiskLink, AutoCloseable {
-  /** Small, because a request may have to wait for it. */
+  /** The size of a chunk. It is small, because a request may have to wait for one. */
   private static final int CHUNK = Layout.REGION_BYTES;
 
   private static final long TIMEOUT = TimeUnit.SECONDS.toNanos(30);
@@ -56,7 +56,7 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
     void copy(ByteRange chunk) throws IOException;
 
     /**
-     * For disks without checksums, which have to be read.
+     * Returns a copier for disks without checksums, which have to be read.
      *
      * @param view of the live replica's disk; closed with the result
      */

@@ -31,12 +31,14 @@ import vmft.volume.DamageException;
  * on would take longer. During a flush even those can block, on the file system's journal.
  */
 public final class FileDiskLink implements DiskLink, AutoCloseable {
-  /** Longer than a flush takes on a busy disk. */
+  /**
+   * The time after which the disk counts as hung. It is longer than a flush takes on a busy disk.
+   */
   private static final long HANG_SECONDS = 10;
 
   private static final int DAMAGE_ATTEMPTS = 2;
 
-  /** More than a guest has. */
+  /** The most outstanding requests, which is more than a guest has. */
   private static final int MAX_OUTSTANDING = 4096;
 
   /** Runs after a flush, and before its answer. */

@@ -73,7 +73,9 @@ public final class NbdDiskLink implements DiskLink {
     listener = to;
   }
 
-  /** Must be called when the client is shut out. */
+  /**
+   * Tells the listener that the disk is lost. The owner must call this when the client is shut out.
+   */
   public void onShutOut(String reason) {
     Listener current = listener;
     if (current != null) {

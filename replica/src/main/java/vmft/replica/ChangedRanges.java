@@ -44,7 +44,7 @@ final class ChangedRanges {
     ends.put(offset, end);
   }
 
-  /** In the order of their offsets. */
+  /** Returns the ranges in the order of their offsets. */
   List<ByteRange> toList() {
     return ends.entrySet().stream().map(it -> new ByteRange(it.getKey(), it.getValue())).toList();
   }

@@ -34,7 +34,7 @@ import vmft.store.Store.Purpose;
  * <p>For the replica's thread, except {@link #report}. It outlives a takeover.
  */
 public final class Durability {
-  /** Of a replica without a store. */
+  /** The durability of a replica without a store. */
   public static final Durability NONE = new Durability(null, Timing.DEFAULT);
 
   /** Log for which nothing waits is written in portions of this size, or after {@link #LINGER}. */
@@ -42,7 +42,7 @@ public final class Durability {
 
   private static final long LINGER = TimeUnit.SECONDS.toNanos(1);
 
-  /** In place of the position of an entry that the present store does not have. */
+  /** The position of an entry that the present store does not have. */
   private static final long UNSTORED = -1;
 
   // A recovery reads or writes this much in about a second.
@@ -63,7 +63,7 @@ public final class Durability {
             Duration.ofSeconds(5),
             Duration.ofSeconds(30));
 
-    /** With so many times as much log between two checkpoints. */
+    /** Returns this timing with a multiple of the log between two checkpoints. */
     public Timing stretched(int times) {
       return new Timing(work.multipliedBy(times), rest.multipliedBy(times), slow, retry);
     }
@@ -71,11 +71,11 @@ public final class Durability {
 
   /** How far a store can be relied on. */
   public enum Stage {
-    /** It does not have everything yet. */
+    /** The store does not have everything yet. */
     BUILDING,
-    /** It has the log of every output that has left. */
+    /** The store has the log of every output that has left. */
     KEPT,
-    /** It takes no more log, and the arbiter has to learn that. */
+    /** The store takes no more log, and the arbiter has to learn that. */
     FAILED,
     /** The arbiter knows that no recovery may use it. */
     LAPSED
@@ -97,7 +97,7 @@ public final class Durability {
   private final Timing timing;
   private volatile Report report = new Report(Stage.BUILDING, null);
 
-  /** Null before the machine is known. */
+  /** The store, or null before the machine is known. */
   private Store store;
 
   /** Whether the arbiter may believe that the store is kept. */
@@ -123,7 +123,9 @@ public final class Durability {
   private long cutHorizon;
   private long retryAt;
 
-  /** Of the entries that follow the checkpoints which the machine has not reached yet. */
+  /**
+   * The positions of the entries that follow the checkpoints which the machine has not reached yet.
+   */
   private final Deque<Long> checkpointPositions = new ArrayDeque<>();
 
   // Since the last checkpoint
@@ -141,7 +143,8 @@ public final class Durability {
   }
 
   /**
-   * For a replica that starts a machine, before its first turn.
+   * Continues with an existing store. A replica that starts a machine calls this before its first
+   * turn.
    *
    * @param ready has the machine as it stands, durably, unless it has failed
    * @param off whether its log has ended with power-off
@@ -159,7 +162,7 @@ public final class Durability {
     return stores != null;
   }
 
-  /** For any thread; null for {@link #NONE}. */
+  /** Returns the state of the store, or null for {@link #NONE}. Any thread may call this. */
   public Report report() {
     return exists() ? report : null;
   }

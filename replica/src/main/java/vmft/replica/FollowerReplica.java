@@ -200,7 +200,7 @@ public final class FollowerReplica extends Replica {
     return log.receivedEnd();
   }
 
-  /** Only disk answers matter here; the primary gets the same frames and console bytes. */
+  /** Handles only the answers of the disk. The primary gets the same frames and console bytes. */
   @Override
   public void onInput(Input input) {
     if (input instanceof Input.DiskAnswered answered) {

@@ -61,14 +61,17 @@ public final class LiveReplica extends Replica {
   private final SnapshotSender snapshots;
   private final DebugControl debugging;
 
-  /** Null if the host does not watch its guest. */
+  /** The watchdog, or null if the host does not watch its guest. */
   private final Watchdog watchdog;
 
   private final Watchdog.Guest watched = new WatchedGuest();
   private final AddressObserver address;
   private final LoggedFrames loggedFrames;
 
-  /** After a takeover the network must learn where the machine runs now. */
+  /**
+   * The time of the next announcement, from which the network learns after a takeover where the
+   * machine runs.
+   */
   private long announceAt = Long.MAX_VALUE;
 
   /** Waits for {@link Action.ChangeDecided}; null if no request is pending. */

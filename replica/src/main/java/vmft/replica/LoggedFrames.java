@@ -13,7 +13,7 @@ import vmft.log.LogEntry.FrameReceived;
  * to the machine, and the new primary passes on only what the old one has not logged.
  */
 final class LoggedFrames {
-  /** As many as the switch repeats. */
+  /** The most frames that are kept, which is as many as the switch repeats. */
   private static final int MAX_FRAMES = 256;
 
   /**

@@ -14,7 +14,7 @@ public record Milestone(Kind kind, long nanos, String detail, Facts facts) {
     this(kind, nanos, detail, Facts.NONE);
   }
 
-  /** In the order of a takeover. */
+  /** The kinds of steps, in the order of a takeover. */
   public enum Kind {
     STATE_CHANGED,
     HANDING_OVER,

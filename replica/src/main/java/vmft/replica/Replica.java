@@ -206,7 +206,7 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
   /** The store of a durable machine has synced or failed. */
   public abstract void onStore(long now);
 
-  /** Null without a store. */
+  /** Returns the stage of the store, or null without one. */
   public final Durability.Stage storeStage() {
     return durability.exists() ? durability.report().stage() : null;
   }
@@ -335,7 +335,7 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
     return protocol().state();
   }
 
-  /** Null unless the replica has halted. */
+  /** Returns why the replica has halted, or null if it has not. */
   public final HaltCause haltCause() {
     return protocol().haltCause();
   }

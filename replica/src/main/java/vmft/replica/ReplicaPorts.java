@@ -130,8 +130,8 @@ public interface ReplicaPorts {
   }
 
   /**
-   * From now on, this backup's separate disk durably has every flushed write that precedes a
-   * released output. Called once, also for machines without such a disk.
+   * Reports that this backup's separate disk from now on durably has every flushed write that
+   * precedes a released output. It is called once, also for machines without such a disk.
    *
    * @param requests the guest has seen all disk requests with a lower number complete
    */

@@ -37,7 +37,10 @@ import vmft.replay.ReplayableMachine;
  * changed since the one before. It repeats the requests that are outstanding in the last one.
  */
 final class SeparateDisk extends LiveDisk {
-  /** More than a disk has bad sectors. Beyond that, all its content is in doubt. */
+  /**
+   * The most failed writes that are tracked, which is more than a disk has bad sectors. Beyond
+   * that, all its content is in doubt.
+   */
   private static final int MAX_FAILED_WRITES = 1_000;
 
   /** Number of a flush that the guest does not know. */
@@ -56,7 +59,10 @@ final class SeparateDisk extends LiveDisk {
   /** The numbers of outstanding requests that are in their second attempt. */
   private final Set<Long> retried = new HashSet<>();
 
-  /** Since the last snapshot for a newer release; null if there is no such release. */
+  /**
+   * The ranges that have changed since the last snapshot for a newer release, or null if there is
+   * no such release.
+   */
   private ChangedRanges changed;
 
   /** The last two counts at which the guest saw a flush succeed; -1 for never. */

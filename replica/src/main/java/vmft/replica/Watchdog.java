@@ -79,7 +79,7 @@ public final class Watchdog {
   /** What happens to a dead guest. */
   public enum Cure {
     RESET,
-    /** It stands still until an operator acts, and needs no CPU time and no log. */
+    /** The guest stands still until an operator acts, and needs no CPU time and no log. */
     KEEP,
     POWER_OFF
   }

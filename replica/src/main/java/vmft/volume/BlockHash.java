@@ -66,7 +66,10 @@ final class BlockHash {
     return page;
   }
 
-  /** It does not depend on which checksums are unproven, so that equal regions compare equal. */
+  /**
+   * Returns the summary of a region's checksums. It does not depend on which are unproven, so that
+   * equal regions compare equal.
+   */
   BlockChecksum summaryOf(Checksums page) {
     Checksums plain = new Checksums(page.count());
     for (int index = 0; index < page.count(); index++) {

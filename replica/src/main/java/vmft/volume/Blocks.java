@@ -9,7 +9,7 @@ final class Blocks {
   final long first;
   final int count;
 
-  /** From position 0 on, in the heap. */
+  /** The content of the blocks, in the heap and from position 0 on. */
   final ByteBuffer data;
 
   /** The indexes of the blocks whose data is wrong. */

@@ -51,7 +51,7 @@ public final class CheckedImage implements BlockStore {
     T run() throws IOException;
   }
 
-  /** Of one block for one write. A disk may lose the write that repairs it. */
+  /** The most repairs of one block for one write. A disk may lose the write that repairs it. */
   private static final int MAX_REPAIRS = 3;
 
   private final Parts parts;
@@ -115,7 +115,9 @@ public final class CheckedImage implements BlockStore {
     return layout;
   }
 
-  /** Those that have been found, and are still damaged. It never blocks. */
+  /**
+   * Returns the number of damaged blocks that have been found and not repaired. It never blocks.
+   */
   public long damagedBlocks() {
     return damagedBlocks.get();
   }
@@ -141,7 +143,7 @@ public final class CheckedImage implements BlockStore {
     }
   }
 
-  /** Only for a {@linkplain #locked step}. */
+  /** Returns the table of checksums, which only a {@linkplain #locked step} may use. */
   ChecksumTable table() {
     return table;
   }
@@ -245,7 +247,9 @@ public final class CheckedImage implements BlockStore {
         || (piece.end() % layout.blockBytes() != 0 && piece.end() < layout.bytes());
   }
 
-  /** They use the caller's buffer if that is possible. */
+  /**
+   * Returns the blocks for a piece of a request. They use the caller's buffer if that is possible.
+   */
   private Blocks blocksFor(ByteRange piece, ByteBuffer buffer) {
     long first = piece.offset() / layout.blockBytes();
     return isInPlace(piece, buffer)
@@ -532,7 +536,10 @@ public final class CheckedImage implements BlockStore {
     return true;
   }
 
-  /** On a full disk, some of the blocks have their new content, and the others their old one. */
+  /**
+   * Updates the checksums after a failed write. On a full disk, some of the blocks have their new
+   * content, and the others their old one.
+   */
   private void afterFailedChange(Blocks wanted, Checksums page) {
     Blocks found = new Blocks(layout, wanted.first, wanted.count);
     image.read(found);

@@ -24,7 +24,7 @@ import vmft.nbd.store.FileStore;
  * header.
  */
 final class ChecksumTable {
-  /** They cover 2 GiB, in 8 MiB of memory. */
+  /** The most pages in the cache. They cover 2 GiB, in 8 MiB of memory. */
   private static final int MAX_PAGES = 2048;
 
   /** A guest that needs many syncs of the header gets up to 2^6 zones with each. */
@@ -35,7 +35,7 @@ final class ChecksumTable {
   private final BlockStore file;
   private final CheckedImage.Observer observer;
 
-  /** By region, the least recently used first. */
+  /** The cached checksums of each region, the least recently used first. */
   private final Map<Integer, Checksums> pages = new LinkedHashMap<>(16, 0.75f, true);
 
   /** Regions whose pages have changed since they were written. */
@@ -61,7 +61,7 @@ final class ChecksumTable {
   /** The header that the file should have; null if its write has failed. */
   private TableHeader written;
 
-  /** Since the last {@link #beginCooling}. */
+  /** The number of heatings since the last {@link #beginCooling}. */
   private int heatings;
 
   /**
@@ -327,7 +327,7 @@ final class ChecksumTable {
     return damaged;
   }
 
-  /** The same for the summaries of a group. */
+  /** Writes the summaries of a group again if they are damaged, and returns whether they were. */
   boolean scrubSummaries(int group) throws IOException {
     return summaries.repair(group, file, this::isHot);
   }

@@ -7,7 +7,7 @@ import java.util.Arrays;
 final class Checksums {
   private final ByteBuffer bytes;
 
-  /** Of so many blocks of zeros. */
+  /** Creates the checksums of this many blocks of zeros. */
   Checksums(int count) {
     this(new byte[count * BlockChecksum.BYTES]);
   }
@@ -36,7 +36,7 @@ final class Checksums {
             toBytes(), first * BlockChecksum.BYTES, (first + count) * BlockChecksum.BYTES));
   }
 
-  /** Not a copy. */
+  /** Returns the underlying array, not a copy. */
   byte[] toBytes() {
     return bytes.array();
   }

@@ -25,10 +25,10 @@ public interface CopySource {
   enum Kind {
     SAME,
 
-    /** Its checksum follows, and then its data unless that is all zeros. */
+    /** The block differs. Its checksum follows, and then its data unless that is all zeros. */
     OTHER,
 
-    /** Its checksum follows. The source's block is damaged, and could not be repaired. */
+    /** The source's block is damaged, and could not be repaired. Its checksum follows. */
     DAMAGED
   }
 }

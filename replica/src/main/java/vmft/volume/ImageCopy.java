@@ -42,7 +42,7 @@ public final class ImageCopy {
   /** The regions that differed at first. */
   private final BitSet differing = new BitSet();
 
-  /** Those of them that have not been copied yet. Guarded by this object. */
+  /** The differing regions that have not been copied yet. Guarded by this object. */
   private final BitSet left = new BitSet();
 
   /** Compares the summaries. The image must not change meanwhile. */

@@ -69,7 +69,7 @@ record ImageFile(BlockStore file, Layout layout) {
     return found.length() == range.length() ? count : (int) (found.length() / layout.regionBytes());
   }
 
-  /** Those that are not wholly in a hole. */
+  /** Returns the regions that are not wholly in a hole. */
   BitSet regionsWithData() throws IOException {
     BitSet regions = new BitSet();
     for (long at = 0; at < layout.bytes(); ) {

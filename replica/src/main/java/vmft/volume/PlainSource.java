@@ -20,7 +20,7 @@ public final class PlainSource implements CopySource {
   private final Layout layout;
   private final BlockHash hash;
 
-  /** Null before the first {@link #summaries}. */
+  /** The regions that are not wholly in a hole, or null before the first {@link #summaries}. */
   private BitSet regionsWithData;
 
   /**

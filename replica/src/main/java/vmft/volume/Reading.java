@@ -6,10 +6,13 @@ import vmft.nbd.store.BlockStore;
 
 /** How a file is read. */
 enum Reading {
-  /** For data that is checked and then passed on. */
+  /** The read may use the page cache. That suits data which is checked and then passed on. */
   CACHED,
 
-  /** For a statement about the disk: a new checksum, or the result of a scrub. */
+  /**
+   * The read bypasses the page cache. A statement about the disk needs that: a new checksum, or the
+   * result of a scrub.
+   */
   UNCACHED;
 
   void read(BlockStore file, long offset, ByteBuffer into) throws IOException {

@@ -24,7 +24,7 @@ class FailureDetectorTest {
           Duration.ZERO,
           Duration.ZERO);
 
-  /** Between hosts that do not know each other yet. */
+  /** The limit of silence between hosts that do not know each other yet. */
   private static final long LIMIT = LIMITS.firstLimit().toNanos();
 
   private final Patience patience = new Patience(LIMITS);

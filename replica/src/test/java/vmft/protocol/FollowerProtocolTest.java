@@ -327,7 +327,7 @@ class FollowerProtocolTest {
     assertThat(actions).hasAtLeastOneElementOfType(Action.ClaimTerm.class);
   }
 
-  /** Otherwise the primary would lose patience, and its backup. */
+  /** If the backup waited, the primary would lose patience, and with it its backup. */
   @Test
   void plannedTakeoverDoesNotWaitForANetworkThatBothHaveLost() {
     pair();

@@ -300,7 +300,7 @@ class JoinTest {
     assertThat(liveActions).contains(question("t1=host:1"));
   }
 
-  /** They may be those of an earlier time, when another replica was live. */
+  /** The servers may be those of an earlier time, when another replica was live. */
   @Test
   void serversThatKnowAnotherHolderEndOnlyTheAttempt() {
     live.useArbiter("t1=old:1", now);

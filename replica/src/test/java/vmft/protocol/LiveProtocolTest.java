@@ -463,7 +463,7 @@ class LiveProtocolTest {
     assertThat(lastMessage()).isEqualTo(new HandOver("its host has lost the clients' network"));
   }
 
-  /** As when the card fails that connects its host to all but the backup. */
+  /** This happens when the card fails that connects the primary's host to all but the backup. */
   @Test
   void machineMovesAlthoughItsHostHasLostTestAndSetToo() {
     pair();
@@ -737,7 +737,10 @@ class LiveProtocolTest {
     assertThat(primary.state()).isEqualTo(PRIMARY);
   }
 
-  /** Otherwise the guest would get a small share of its CPU until 64 MiB of log have arrived. */
+  /**
+   * If the backup stayed, the guest would get only a small share of its CPU until 64 MiB of log
+   * have arrived.
+   */
   @Test
   void backupWhoseReplayStandsIsGivenUp() {
     pair();

@@ -6,7 +6,7 @@ import vmft.protocol.ProtocolSettings.Questions;
 import vmft.protocol.ProtocolSettings.Silence;
 import vmft.replay.DigestSchedule;
 
-/** For tests of the protocol. */
+/** Settings for tests of the protocol. */
 final class Settings {
   /** Suspects after 300 ms, and has room for a few small outputs and entries. */
   static final ProtocolSettings SMALL =

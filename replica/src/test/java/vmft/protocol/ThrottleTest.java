@@ -77,7 +77,7 @@ class ThrottleTest {
     assertThat((produced - before) / 30e9).isBetween(0.42, 0.52);
   }
 
-  /** As after a long state transfer. */
+  /** The backup starts far behind, as after a long state transfer. */
   @Test
   void guestKeepsMuchOfItsSpeedWhileBackupCatchesUp() {
     for (; now < 4000 * MS; now += BATCH) {

@@ -34,7 +34,7 @@ class LiveReplicaTest {
   private final RecordedPorts ports = new RecordedPorts();
   private final List<LogEntry> log = new ArrayList<>();
 
-  /** As the flush after a write, or the next part of a large read. */
+  /** Examples are the flush after a write, and the next part of a large read. */
   @Test
   void requestThatFollowsFromAnAnswerLeavesBeforeGuestRunsOn() {
     List<DiskRequest> submitted = new ArrayList<>();
@@ -86,7 +86,7 @@ class LiveReplicaTest {
     assertThat(replica.state()).isEqualTo(ReplicaState.HANDING_OVER);
   }
 
-  /** Its guest has not started, so the backup can start it where the disk is. */
+  /** The guest has not started, so the backup can start it where the disk is. */
   @Test
   void machineThatNeverReachedItsDiskIsLeftToTheBackup() {
     LiveReplica replica = primary();

@@ -114,7 +114,7 @@ class CheckedImageTest {
     assertThat(own.checked.scrub(1)).isOne();
   }
 
-  /** In the first header, in the second one, in a summary, and in a page. */
+  /** The bit lies in the first header, in the second one, in a summary, or in a page. */
   @ParameterizedTest
   @ValueSource(ints = {20, 4096 + 20, 8192 + 16, 8192 + 2 * 4096 + 100})
   void flippedBitInTheTableLosesNoChecksum(int offset) throws IOException {

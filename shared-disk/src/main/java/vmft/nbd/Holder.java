@@ -23,7 +23,7 @@ public record Holder(Term term, boolean begins) {
     }
   }
 
-  /** The same replica after its first opening. */
+  /** Returns this holder after its first opening. */
   public Holder begun() {
     return new Holder(term, false);
   }

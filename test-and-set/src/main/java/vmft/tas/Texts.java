@@ -43,7 +43,7 @@ public final class Texts {
     return PREFIX + digest + "/";
   }
 
-  /** They end before this one. */
+  /** Returns the name before which the keys of a text's parts end. */
   public static String end(String digest) {
     return PREFIX + digest + "0";
   }

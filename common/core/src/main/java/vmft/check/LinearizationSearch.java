@@ -44,7 +44,7 @@ final class LinearizationSearch {
   private final List<Operation> operations;
   private final List<Event> events = new ArrayList<>();
 
-  /** For each event that is an end: the operations in progress. */
+  /** The operations that are in progress at each event that ends one. */
   private final List<List<Integer>> concurrent = new ArrayList<>();
 
   private final Set<Configuration> seen = new HashSet<>();
@@ -97,12 +97,15 @@ final class LinearizationSearch {
     return Outcome.IMPOSSIBLE;
   }
 
-  /** By invocation time. */
+  /** Returns the operations, sorted by the time of their invocation. */
   List<Operation> operations() {
     return operations;
   }
 
-  /** After {@link Outcome#IMPOSSIBLE}: when the operation ended that no order could explain. */
+  /**
+   * Returns when the operation ended that no order could explain. It is valid only after {@link
+   * Outcome#IMPOSSIBLE}.
+   */
   long obstacleNanos() {
     return events.get(furthest).nanos();
   }

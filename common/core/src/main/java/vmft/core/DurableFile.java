@@ -31,15 +31,15 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>Forcing can take seconds, so do not call this class on a thread that clients wait for.
  */
 public final class DurableFile {
-  /** Only this user may read and change the file. */
+  /** The permissions of a file that only this user may read and change. */
   public static final FileAttribute<?> PRIVATE =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
-  /** Only this user may read the file, and its content is final. */
+  /** The permissions of a file that only this user may read, and whose content is final. */
   public static final FileAttribute<?> FROZEN =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("r--------"));
 
-  /** Only this user may enter the folder. */
+  /** The permissions of a folder that only this user may enter. */
   public static final FileAttribute<?> PRIVATE_FOLDER =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
@@ -160,7 +160,7 @@ public final class DurableFile {
     }
   }
 
-  /** Like {@link #share}, but returns false instead of copying. */
+  /** Links a frozen file as {@link #share} does, but returns false instead of copying it. */
   public static boolean tryLink(Path frozen, Path name) throws IOException {
     try {
       // Under sudo, this process could link a file that the folder's owner may not read.

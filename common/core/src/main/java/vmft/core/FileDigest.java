@@ -17,7 +17,10 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class FileDigest {
   private static final int CHUNK_BYTES = 256 << 10;
 
-  /** More than the files of the guests that one process uses. */
+  /**
+   * The most digests that are cached, which is more than the files of the guests that one process
+   * uses.
+   */
   private static final int MAX_KNOWN = 64;
 
   private static final Map<Identity, String> KNOWN = new ConcurrentHashMap<>();
@@ -33,7 +36,7 @@ public final class FileDigest {
     }
   }
 
-  /** The same for a file that has just been opened. */
+  /** Returns the digest of a file that has just been opened, as 64 hexadecimal digits. */
   public static String of(Path path, FileChannel file) throws IOException {
     if (!isFrozen(path)) {
       return compute(file);

@@ -34,7 +34,7 @@ public final class MachineId {
   private final String name;
   private final byte[] key;
 
-  /** To whom a replica shows the key, in the order of the hashes. */
+  /** The parties to which a replica shows the key, in the order of the hashes. */
   public enum Reader {
     /** The other replica. It gets the key itself. */
     REPLICA,
@@ -121,7 +121,10 @@ public final class MachineId {
     return !Arrays.equals(key, NO_KEY);
   }
 
-  /** The same machine for a service that allows fewer names. The end must stay. */
+  /**
+   * Returns this machine's id under another name, for a service that allows fewer names. The name's
+   * end must stay the same.
+   */
   public MachineId withName(String other) {
     return new MachineId(other, key);
   }

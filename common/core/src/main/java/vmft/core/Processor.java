@@ -16,7 +16,7 @@ public final class Processor {
 
   private Processor() {}
 
-  /** Its name, family and model, such as "AMD EPYC (family 25, model 1)". */
+  /** Returns the processor's name, family and model, such as "AMD EPYC (family 25, model 1)". */
   public static String name() {
     return NAME;
   }

@@ -121,7 +121,9 @@ public final class RawImage {
     return header;
   }
 
-  /** The same for every link to the image. */
+  /**
+   * Returns the path of an image's mark, which is the same for every symbolic link to the image.
+   */
   private static Path markOf(Path file) throws IOException {
     Path real = file.toRealPath();
     return real.resolveSibling(real.getFileName() + MARK_SUFFIX);

@@ -8,7 +8,7 @@ import java.util.Locale;
 public final class Spelling {
   private Spelling() {}
 
-  /** For example "1 output" and "1,024 outputs". */
+  /** Returns a number with its noun, such as "1 output" and "1,024 outputs". */
   public static String counted(long number, String noun) {
     return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");
   }

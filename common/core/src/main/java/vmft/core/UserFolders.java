@@ -7,12 +7,12 @@ import java.util.Map;
 public final class UserFolders {
   private UserFolders() {}
 
-  /** For what must survive. */
+  /** Returns the folder for files that must survive. */
   public static Path data(Map<String, String> environment) {
     return folder(environment, "XDG_DATA_HOME", ".local/share");
   }
 
-  /** For what can be had again. */
+  /** Returns the folder for files that can be fetched or built again. */
   public static Path cache(Map<String, String> environment) {
     return folder(environment, "XDG_CACHE_HOME", ".cache");
   }

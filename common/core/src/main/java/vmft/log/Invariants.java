@@ -18,7 +18,7 @@ public final class Invariants {
     }
   }
 
-  /** Like {@link #check}, but allocates nothing, for hot paths. */
+  /** Checks an upper limit. Unlike {@link #check}, it allocates nothing, so it suits hot paths. */
   public static void checkAtMost(long smaller, long larger, String expectation) {
     if (smaller > larger) {
       throw new InvariantViolation(expectation + ": " + smaller + " > " + larger);

@@ -170,8 +170,8 @@ public sealed interface LogEntry {
     /** All registers of the hart with that number. */
     HART,
     /**
-     * Nothing yet: the engine forgets what it has cached, and will stop at exactly that count, even
-     * if it cannot stop there otherwise.
+     * This edit changes nothing yet. The engine forgets what it has cached, and will stop at
+     * exactly that count, even if it cannot stop there otherwise.
      */
     STOP
   }

@@ -32,7 +32,7 @@ public record MachineIdentity(
     return term.machine();
   }
 
-  /** The same machine in another term. */
+  /** Returns this identity with another term. */
   public MachineIdentity in(Term other) {
     return new MachineIdentity(other, imageDigest, configuration, engine, powerOnEpochNanos);
   }
@@ -58,7 +58,10 @@ public record MachineIdentity(
     return board.lookingAt() ? Integer.parseInt(board.group(1)) : 0;
   }
 
-  /** The same machine as a replica of another release continues it. */
+  /**
+   * Returns this identity as a replica of another release continues it: with that replica's board
+   * and engine.
+   */
   public MachineIdentity continuedBy(MachineIdentity other) {
     String board = other.configuration.lines().findFirst().orElse("");
     String settings = configuration.replaceFirst(".*", Matcher.quoteReplacement(board));

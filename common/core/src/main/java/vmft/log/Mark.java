@@ -11,7 +11,10 @@ package vmft.log;
  * @param data at most {@link #MAX_DATA_BYTES}; never changed
  */
 public record Mark(Kind kind, long position, long count, long ticks, byte[] data) {
-  /** Enough for the headers of a TCP segment over IPv6, and for a line of the console. */
+  /**
+   * The most bytes of an output that a mark keeps. They are enough for the headers of a TCP segment
+   * over IPv6, and for a line of the console.
+   */
   public static final int MAX_DATA_BYTES = 128;
 
   public static final byte[] NO_DATA = {};

@@ -2,7 +2,7 @@ package vmft.log;
 
 /** Takes a replica's {@link Mark}s, on the thread that appends to its log. It never blocks. */
 public interface MarkSink {
-  /** For a replica without a trace. */
+  /** The sink of a replica without a trace, which ignores all marks. */
   MarkSink NONE = new MarkSink() {};
 
   /** The guest stands at this count at this guest time, in ticks of 100 ns. */

@@ -49,7 +49,7 @@ public record ArpPacket(
     return request(mac, address, address).toFrame(MacAddress.BROADCAST).encode();
   }
 
-  /** Empty unless the bytes are a complete request or reply. */
+  /** Parses a packet. Returns empty unless the bytes are a complete request or reply. */
   public static Optional<ArpPacket> parse(byte[] bytes) {
     if (bytes.length < BYTES) {
       return Optional.empty();

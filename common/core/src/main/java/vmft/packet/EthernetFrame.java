@@ -14,7 +14,7 @@ public record EthernetFrame(
     MacAddress destination, MacAddress source, int etherType, byte[] payload) {
   public static final int HEADER_BYTES = 14;
 
-  /** Shorter payloads are padded to this frame length. */
+  /** The length to which shorter frames are padded. */
   public static final int MIN_ENCODED_BYTES = 60;
 
   /** A header and 64 KiB of payload. */
@@ -29,7 +29,7 @@ public record EthernetFrame(
     Objects.requireNonNull(payload, "payload");
   }
 
-  /** Empty unless {@link #isFrame}. */
+  /** Parses a frame. Returns empty unless the bytes pass {@link #isFrame}. */
   public static Optional<EthernetFrame> parse(byte[] frame) {
     if (!isFrame(frame)) {
       return Optional.empty();

@@ -14,7 +14,10 @@ public interface FrameSink {
    */
   boolean send(byte[] frame);
 
-  /** Like {@link #send}, but the frame may wait for {@link #flush} to share a system call. */
+  /**
+   * Sends a frame as {@link #send} does, but lets it wait for {@link #flush} to share a system
+   * call.
+   */
   default boolean sendLater(byte[] frame) {
     return send(frame);
   }

@@ -20,7 +20,10 @@ public record IcmpEcho(Kind kind, int identifier, int sequence, byte[] payload) 
     REPLY
   }
 
-  /** Empty unless the packet is a complete ICMP echo with a valid checksum. */
+  /**
+   * Parses a packet's payload. Returns empty unless it is a complete ICMP echo with a valid
+   * checksum.
+   */
   public static Optional<IcmpEcho> parse(Ipv4Packet packet) {
     byte[] bytes = packet.payload();
     if (packet.protocol() != Ipv4Packet.ICMP

@@ -35,7 +35,7 @@ record IpHeaders(int start, int destination, int protocol, int transport, int en
   private static final int SEGMENT_ROUTE = 4;
 
   /**
-   * Empty unless this is an IP packet with lengths that fit.
+   * Finds the parts of a packet. Returns empty unless it is an IP packet with lengths that fit.
    *
    * @param start at least {@link #IPV6_BYTES} before the end of the frame
    */

@@ -31,7 +31,10 @@ public record Ipv4Packet(
     }
   }
 
-  /** Empty unless the bytes hold a complete, unfragmented packet with a valid header checksum. */
+  /**
+   * Parses a packet. Returns empty unless it is complete, unfragmented, and has a valid header
+   * checksum.
+   */
   public static Optional<Ipv4Packet> parse(byte[] bytes) {
     if (bytes.length < HEADER_BYTES || (bytes[0] & 0xf0) != 0x40) {
       return Optional.empty();

@@ -36,7 +36,10 @@ public record TcpFrame(
   private static final int ACK = 0x10;
   private static final int PSH = 0x08;
 
-  /** Empty unless the frame has all headers, with lengths that fit. Checks no checksum. */
+  /**
+   * Finds the parts of a frame, without checking any checksum. Returns empty unless it has all
+   * headers, with lengths that fit.
+   */
   public static Optional<TcpFrame> parse(byte[] frame) {
     ByteBuffer in = ByteBuffer.wrap(frame);
     int network = EthernetFrame.HEADER_BYTES;

@@ -19,7 +19,10 @@ public record TcpSegment(
 
   private static final int HEADER_BYTES = 20;
 
-  /** Empty unless the packet is a complete TCP segment with a valid checksum. */
+  /**
+   * Parses a packet's payload. Returns empty unless it is a complete TCP segment with a valid
+   * checksum.
+   */
   public static Optional<TcpSegment> parse(Ipv4Packet packet) {
     byte[] bytes = packet.payload();
     if (packet.protocol() != Ipv4Packet.TCP || bytes.length < HEADER_BYTES) {

@@ -21,7 +21,10 @@ public record UdpDatagram(int sourcePort, int destinationPort, byte[] payload) {
     }
   }
 
-  /** Empty unless the packet is a complete UDP datagram with a valid checksum or none. */
+  /**
+   * Parses a packet's payload. Returns empty unless it is a complete UDP datagram with a valid
+   * checksum or none.
+   */
   public static Optional<UdpDatagram> parse(Ipv4Packet packet) {
     byte[] bytes = packet.payload();
     if (packet.protocol() != Ipv4Packet.UDP || bytes.length < HEADER_BYTES) {

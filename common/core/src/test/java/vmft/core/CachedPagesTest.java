@@ -27,7 +27,10 @@ class CachedPagesTest {
     }
   }
 
-  /** As on file systems that cannot map files; whoever reads then learns more. */
+  /**
+   * A closed file stands in for a file system that cannot map files. The read that follows then
+   * reports any error.
+   */
   @Test
   void fileThatCannotBeMappedCountsAsNotLoaded(@TempDir Path folder) throws Exception {
     Path path = Files.write(folder.resolve("disk.img"), new byte[4096]);

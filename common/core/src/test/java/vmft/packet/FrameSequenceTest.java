@@ -85,7 +85,10 @@ class FrameSequenceTest {
     assertThat(joined).isGreaterThan(SEEDS);
   }
 
-  /** The same frames, but without padding, numbered in a row, and with PSH only in the last. */
+  /**
+   * Returns the frames of these parts without padding, numbered in a row, and with PSH only in the
+   * last.
+   */
   private static List<byte[]> cutAgain(List<Sent> parts) {
     int flags = parts.stream().mapToInt(Sent::flags).reduce(0, (a, b) -> a | b);
     List<byte[]> frames = new ArrayList<>();

@@ -117,7 +117,10 @@ class LargeFrameTest {
     return new LargeFrame(frame(ipv6, data.length), MSS).segments().toList();
   }
 
-  /** As a guest with offloads hands it over: lengths are right, checksums are missing. */
+  /**
+   * Returns a frame as a guest with offloads hands it over: its lengths are right, and its
+   * checksums are missing.
+   */
   private byte[] frame(boolean ipv6, int length) {
     int tcpBytes = 32 + length;
     ByteBuffer out = ByteBuffer.allocate(14 + (ipv6 ? 40 : 20) + tcpBytes);

@@ -94,7 +94,9 @@ public final class CertificateAuthority {
     return issue(names.get(0), alternativeNames(names));
   }
 
-  /** The same for a host that keeps this authority beside its own files. */
+  /**
+   * Creates a key and a certificate for the host that keeps this authority beside its own files.
+   */
   public void certifyOwner(List<String> names) throws IOException {
     issue(names.get(0), alternativeNames(names), folder);
   }

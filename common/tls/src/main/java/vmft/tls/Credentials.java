@@ -104,7 +104,10 @@ final class Credentials {
     return file == null ? null : Files.readString(file, ISO_8859_1);
   }
 
-  /** It stays in memory. PKCS #12 would take tenths of a second to encrypt the key. */
+  /**
+   * Returns an empty key store that stays in memory. It is of the type JKS, because PKCS #12 would
+   * take tenths of a second to encrypt the key.
+   */
   private static KeyStore emptyStore() throws IOException, GeneralSecurityException {
     KeyStore store = KeyStore.getInstance("JKS");
     store.load(null, null);

@@ -21,12 +21,18 @@ import javax.net.ssl.SSLEngineResult.HandshakeStatus;
  * wherever it may encrypt, which includes reading: it answers a request for new keys there.
  */
 final class DirectTls extends SslHandler {
-  /** Unlike the handlers, it stays when the connection closes, so nothing leaves unencrypted. */
+  /**
+   * The attribute that holds a connection's TLS. Unlike the handlers, it stays when the connection
+   * closes, so nothing leaves unencrypted.
+   */
   static final AttributeKey<DirectTls> OF_CONNECTION = AttributeKey.valueOf("vmft.tls");
 
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** Null until an ordinary write has left, and so the last message of the handshake. */
+  /**
+   * The handler's context once the handshake is over. It is null until an ordinary write has left,
+   * and with it the handshake's last message.
+   */
   private volatile ChannelHandlerContext established;
 
   /** The last record that another thread has encrypted. What remains of it has to leave next. */

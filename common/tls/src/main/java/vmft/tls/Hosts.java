@@ -128,12 +128,12 @@ public final class Hosts {
     return new Hosts(UUID.randomUUID(), secret, self, members, Optional.empty());
   }
 
-  /** The same cluster, as another host knows it, or with other members. */
+  /** Returns this cluster as another host knows it, or with other members. */
   public Hosts with(String otherSelf, List<Host> otherMembers) {
     return new Hosts(cluster, secret, otherSelf, otherMembers, localFolder);
   }
 
-  /** The same list for a local host with this folder. */
+  /** Returns this list for a local host with this folder. */
   public Hosts localIn(Path folder) {
     return new Hosts(cluster, secret, self, members, Optional.of(folder));
   }
@@ -229,7 +229,7 @@ public final class Hosts {
     }
   }
 
-  /** Without the secret. */
+  /** Returns the names of the members, and never the secret. */
   @Override
   public String toString() {
     return members.stream().map(Host::name).collect(Collectors.joining(", "));

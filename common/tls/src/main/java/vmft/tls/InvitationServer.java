@@ -62,7 +62,7 @@ public final class InvitationServer implements AutoCloseable {
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(Daemon.threads("invitations"));
 
-  /** Null without a token. */
+  /** The listening socket, or null while there is no token. */
   private ServerSocket listener;
 
   private String lastFault = "";

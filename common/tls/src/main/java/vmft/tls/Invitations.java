@@ -76,7 +76,10 @@ public record Invitations(Path certs, InstantSource clock) {
     return valid().containsKey(hash(secret));
   }
 
-  /** By hash. Deletes the others, so that a clock that goes back revives none. */
+  /**
+   * Returns the files of the valid tokens, by their hash. It deletes the others, so that a clock
+   * that goes back revives none.
+   */
   private Map<String, Path> valid() throws IOException {
     Map<String, Path> found = new HashMap<>();
     if (Files.isDirectory(folder())) {

@@ -37,7 +37,7 @@ public final class Newcomers {
 
   private final long timeoutNanos;
 
-  /** By the client's address, oldest first. */
+  /** The connections by their client's address, oldest first. */
   private final Map<InetSocketAddress, Newcomer> newcomers = new LinkedHashMap<>();
 
   private final Map<InetAddress, Integer> newcomersOfHost = new HashMap<>();
@@ -70,7 +70,8 @@ public final class Newcomers {
   }
 
   /**
-   * The same for other copies of Netty. Call {@link #forget} when the connection is closed.
+   * Adds a connection that a server with another copy of Netty has accepted. Call {@link #forget}
+   * when it is closed.
    *
    * @param close closes the connection; called on any thread
    */

@@ -48,7 +48,7 @@ public final class TlsContext extends SslContext {
     return context;
   }
 
-  /** For each new engine or socket. */
+  /** Returns the parameters for a new engine or socket. */
   SSLParameters parameters() {
     SSLParameters parameters =
         new SSLParameters(

@@ -44,10 +44,10 @@ public final class TlsSettings {
   /** The only version of TLS. */
   public static final String PROTOCOL = "TLSv1.3";
 
-  /** In the folder of a certificate. */
+  /** The names of the files in a certificate's folder. */
   public static final List<String> FILES = List.of(AUTHORITIES, CERTIFICATE, KEY);
 
-  /** For a host without certificates: it can only connect to itself. */
+  /** The settings of a host without certificates, which can only connect to itself. */
   public static final TlsSettings LOCAL_ONLY = new TlsSettings(null, Use.BETWEEN_HOSTS, false);
 
   /** Every connection is plain, also between hosts. */
@@ -99,7 +99,7 @@ public final class TlsSettings {
   private final boolean observers;
   private final List<Path> searched;
 
-  /** Null if the list of hosts is beside the certificate. */
+  /** The folder with the list of hosts, or null if that is beside the certificate. */
   private final Path hostsFolder;
 
   private Credentials credentials;
@@ -132,7 +132,8 @@ public final class TlsSettings {
   }
 
   /**
-   * Like {@link #LOCAL_ONLY}, but messages name the folders in which certificates were expected.
+   * Returns settings like {@link #LOCAL_ONLY}, whose messages name the folders in which
+   * certificates were expected.
    */
   public static TlsSettings notFoundIn(List<Path> searched) {
     return new TlsSettings(null, Use.BETWEEN_HOSTS, false, searched, null);
@@ -156,14 +157,15 @@ public final class TlsSettings {
   }
 
   /**
-   * The same for a server that also admits {@linkplain CertificateAuthority#certifyObserver
-   * observers}, who must not change anything; see {@link #isObserver}.
+   * Returns these settings for a server that also admits {@linkplain
+   * CertificateAuthority#certifyObserver observers}. Those must not change anything; see {@link
+   * #isObserver}.
    */
   public TlsSettings admittingObservers() {
     return new TlsSettings(files, use, true, searched, hostsFolder);
   }
 
-  /** The same for a host whose list of {@link Hosts} is in a folder of its own. */
+  /** Returns these settings for a host whose list of {@link Hosts} is in a folder of its own. */
   public TlsSettings withHostsIn(Path folder) {
     return new TlsSettings(files, use, observers, searched, folder);
   }
@@ -361,7 +363,10 @@ public final class TlsSettings {
     return trust(() -> true);
   }
 
-  /** The same, but connections to servers fail while a condition is false. Clients are accepted. */
+  /**
+   * Returns a trust manager that accepts certificates of the present authorities, but lets
+   * connections to servers fail while a condition is false.
+   */
   public X509TrustManager trust(BooleanSupplier connects) {
     return credentials().new Trust(connects);
   }

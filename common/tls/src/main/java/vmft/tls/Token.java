@@ -57,7 +57,7 @@ public record Token(String secret, String pin, Instant end) {
     return fields + Sha256.of(fields.getBytes(UTF_8)).substring(0, CHECK_DIGITS);
   }
 
-  /** Without the secret. */
+  /** Describes the token without its secret. */
   @Override
   public String toString() {
     return "a token until " + end;

@@ -129,7 +129,7 @@ final class Exploration {
     return Stream.of(world.replicas).filter(it -> it != null && it.name != ReplicaState.PAIRING);
   }
 
-  /** Nothing more happens by itself. */
+  /** Checks a world in which nothing more happens by itself. */
   private static void checkSettled(World world, Budget budget) {
     List<State> left = running(world).toList();
     long live = left.stream().filter(it -> it.name.isLive()).count();

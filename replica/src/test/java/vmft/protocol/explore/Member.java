@@ -70,10 +70,10 @@ final class Member {
   private final int index;
   private final List<LogEntry> unreplayed = new ArrayList<>();
 
-  /** Null once it is live. */
+  /** The replica's protocol as a backup, or null once it is live. */
   private FollowerProtocol follower;
 
-  /** Null until then. */
+  /** The replica's protocol once it is live, or null until then. */
   private LiveProtocol live;
 
   private String history = "";

@@ -27,18 +27,19 @@ final class World {
    */
   record End(ReplicaId channel, List<Message> incoming) {}
 
-  /** Null for one that has ended. */
+  /** The state of each replica, or null for one that has ended. */
   final State[] replicas;
 
-  /** By owner, then by the replica at the other end; null unless it is open. */
+  /**
+   * The ends of connections, by owner and then by the replica at the other end. An end is null
+   * unless it is open.
+   */
   private final End[] ends;
 
-  /**
-   * For each replica, its {@link Action} on the way to the arbiter; it outlives a crash. Or null.
-   */
+  /** Each replica's {@link Action} on the way to the arbiter, or null. It outlives a crash. */
   final Action[] questions;
 
-  /** The same for the answer on its way back. */
+  /** The arbiter's answer on its way back to each replica, or null. */
   final Member.Event[] answers;
 
   private final Bug bug;

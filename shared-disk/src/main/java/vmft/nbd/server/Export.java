@@ -38,7 +38,10 @@ public final class Export implements Closeable {
   private final BlockStore store;
   private final FrozenViews views;
 
-  /** Null if no client may write, because the disk belongs to this process. */
+  /**
+   * The file that records the owner. It is null if no client may write, because the disk belongs to
+   * this process.
+   */
   private final OwnerFile ownerFile;
 
   private final Consumer<ServerEvent> events;
@@ -48,7 +51,7 @@ public final class Export implements Closeable {
 
   private volatile Optional<Term> owner;
 
-  /** Until then, another machine must wait for the owner to return; in {@link System#nanoTime}. */
+  /** The {@link System#nanoTime} until which another machine must wait for the owner to return. */
   private long reservedUntil = System.nanoTime();
 
   /**
@@ -63,7 +66,7 @@ public final class Export implements Closeable {
   /** The last fault that the operator was told. Each one may concern many requests. */
   private volatile String lastFault = "";
 
-  /** In the order of opening; guarded by itself. */
+  /** The sessions in the order of their opening. The set guards itself. */
   private final Set<Session> sessions = new LinkedHashSet<>();
 
   /**

@@ -40,8 +40,8 @@ public final class SparseFile implements Closeable {
   private final Set<String> unsupported = new HashSet<>();
 
   /**
-   * Guarded by this object, so that no call can use a descriptor after it was closed and its number
-   * was given to another file.
+   * The file's descriptor. It is guarded by this object, so that no call can use it after it was
+   * closed and its number was given to another file.
    */
   private int descriptor = NO_DESCRIPTOR;
 

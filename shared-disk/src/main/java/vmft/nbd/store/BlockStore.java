@@ -29,7 +29,10 @@ public interface BlockStore extends Closeable {
     return false;
   }
 
-  /** Like {@link #read}, unless that may block; it then returns false, and the position stays. */
+  /**
+   * Reads as {@link #read} does, unless that may block. It then returns false, and the position
+   * stays.
+   */
   default boolean readAtOnce(long offset, ByteBuffer into) throws IOException {
     boolean cached = isCached(offset, into.remaining());
     if (cached) {
@@ -38,7 +41,10 @@ public interface BlockStore extends Closeable {
     return cached;
   }
 
-  /** The same for {@link #write}. */
+  /**
+   * Writes as {@link #write} does, unless that may block. It then returns false, and the position
+   * stays.
+   */
   default boolean writeAtOnce(long offset, ByteBuffer from) throws IOException {
     boolean cached = isCached(offset, from.remaining());
     if (cached) {
@@ -47,7 +53,7 @@ public interface BlockStore extends Closeable {
     return cached;
   }
 
-  /** Like {@link #read}, but past this host's page cache. It proves what the storage has. */
+  /** Reads past this host's page cache, which proves what the storage has. */
   default void readUncached(long offset, ByteBuffer into) throws IOException {
     read(offset, into);
   }

@@ -173,7 +173,8 @@ public final class DiskCopy {
 
   private static void findHoles(BlockStore disk, ByteRange range, Ranges found) throws IOException {
     for (long at = range.offset(); at < range.end(); ) {
-      // A server may compute so many digests for each question.
+      // A server may compute the digests of COMPARE_STEP bytes to answer one question, so each
+      // question advances at least that far.
       long next = at + COMPARE_STEP;
       for (BlockStore.Extent extent : disk.extents(at, Math.min(EXTENTS_STEP, range.end() - at))) {
         if (extent.hole() && extent.length() >= COMPARE_STEP) {

@@ -109,7 +109,7 @@ public final class FrozenViews {
     private final AtomicLongArray saved =
         new AtomicLongArray((int) (store.bytes() / CLUSTER / Long.SIZE) + 1);
 
-    /** Guarded by this object; null until the first change. */
+    /** The file with the old blocks, or null until the first change. Guarded by this object. */
     private FileChannel file;
 
     /** Why old content could not be saved. The disk stays usable, the view does not. */

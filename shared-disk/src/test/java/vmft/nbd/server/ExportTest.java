@@ -112,7 +112,7 @@ final class ExportTest {
     assertThatThrownBy(() -> open("n", 1, true)).hasMessageContaining("which is using it");
   }
 
-  /** Before that, the owner may still have to repeat writes that a power failure removed. */
+  /** Before its flush, the owner may still have to repeat writes that a power failure removed. */
   @Test
   void completeViewWaitsUntilTheOwnerHasFlushed() throws Exception {
     export = new Export("disk", store, record, events::add);

@@ -60,7 +60,7 @@ final class OwnerFileTest {
     assertThat(file.load()).contains(new Term("m", 4));
   }
 
-  /** Otherwise a full file system would prevent takeovers. */
+  /** If they needed more, a full file system would prevent takeovers. */
   @Test
   void laterOwnersNeedNoMoreSpace() throws IOException {
     Path path = folder.resolve("f");
@@ -103,7 +103,7 @@ final class OwnerFileTest {
     assertThat(Files.size(path)).isGreaterThan(4096);
   }
 
-  /** With a valid checksum. */
+  /** The hostile file has a valid checksum. */
   @Test
   void hostileFileHasAnOwnerOrIsAnError() {
     Path path = folder.resolve("f");

@@ -77,7 +77,7 @@ final class TransmissionTest {
         .isEqualTo(new ChunkPayload.Failure(5, "no"));
   }
 
-  /** Behind the type of the chunk. */
+  /** Each input is the type of a chunk, followed by its payload. */
   @Test
   void decodesOrRefusesHostilePayloads() {
     byte[][] valid =

@@ -155,7 +155,7 @@ public record ArbiterGroup(List<Member> members, Optional<UUID> cluster) {
     return new Member(matcher.group("id"), matcher.group("host"), port);
   }
 
-  /** The same cluster without one of its members. */
+  /** Returns this group without one of its members. */
   public ArbiterGroup without(String id) {
     return new ArbiterGroup(
         members.stream().filter(member -> !member.id().equals(id)).toList(), cluster);
@@ -169,7 +169,7 @@ public record ArbiterGroup(List<Member> members, Optional<UUID> cluster) {
     before.with(before.self(), hosts).write(folder);
   }
 
-  /** For example "a, b, witness". */
+  /** Returns the names of the members, such as "a, b, witness". */
   public String names() {
     return members.stream().map(Member::id).collect(Collectors.joining(", "));
   }

@@ -40,7 +40,7 @@ public final class ArbiterServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ArbiterServer.class);
   private static final long CHECK_MILLIS = 500;
 
-  /** The same while this server is quiet. */
+  /** The interval between two checks while this server is quiet. */
   private static final long QUIET_CHECK_MILLIS = 2000;
 
   /** Claims wait while a leader hands over. */
@@ -53,10 +53,13 @@ public final class ArbiterServer implements AutoCloseable {
   private final SharedPort port;
   private final RaftServer server;
 
-  /** Null in a fixed group. */
+  /** The replica's membership in its cluster, or null in a fixed group. */
   private final Membership membership;
 
-  /** Of the group that the replica of a cluster has joined last; null before the first. */
+  /**
+   * The state machine of the group that the replica of a cluster has joined last, or null before
+   * the first.
+   */
   private volatile TermStateMachine newest;
 
   private volatile boolean quiet;
@@ -371,7 +374,10 @@ public final class ArbiterServer implements AutoCloseable {
     requests.examineWith(examiner);
   }
 
-  /** Of the last log entry that this replica of a cluster has applied; -1 without a group. */
+  /**
+   * Returns the index of the last log entry that this replica of a cluster has applied, or -1
+   * without a group.
+   */
   long appliedIndex() {
     TermStateMachine machine = newest;
     return machine == null ? -1 : machine.getLastAppliedTermIndex().getIndex();
@@ -417,7 +423,10 @@ public final class ArbiterServer implements AutoCloseable {
     return stopped.minimalCompletionStage();
   }
 
-  /** The same for repeated questions. Each stage would stay in memory until this replica stops. */
+  /**
+   * Waits for the reason why the replica has stopped, for callers that ask repeatedly. With {@link
+   * #stopped()}, each stage would stay in memory until the replica stops.
+   */
   Optional<String> awaitStop(Duration timeout) throws InterruptedException {
     try {
       return Optional.of(stopped.get(timeout.toMillis(), TimeUnit.MILLISECONDS));

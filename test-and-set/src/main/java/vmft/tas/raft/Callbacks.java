@@ -36,7 +36,9 @@ import vmft.tls.TlsSettings;
  * Thread-safe.
  */
 final class Callbacks implements AutoCloseable {
-  /** For each of the two addresses of a caller. A handshake between busy hosts takes seconds. */
+  /**
+   * The timeout for each of a caller's two addresses. A handshake between busy hosts takes seconds.
+   */
   static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /** A clone that runs asks several times within this time. */
@@ -63,7 +65,10 @@ final class Callbacks implements AutoCloseable {
     this.notes = notes;
   }
 
-  /** The same for all processes of one boot in one network namespace. No file can carry it away. */
+  /**
+   * Returns an id that all processes of one boot in one network namespace share. No file can carry
+   * it away.
+   */
   private static UUID thisComputer() {
     try {
       String boot = Files.readString(Path.of("/proc/sys/kernel/random/boot_id"));

@@ -68,7 +68,7 @@ sealed interface Command {
   record Read(String from, int most) implements Command {
     static final byte KIND = 3;
 
-    /** Their 520 bytes each fit into a message of gRPC. */
+    /** The most claims in one answer. At 520 bytes each, they fit into a message of gRPC. */
     static final int MAX = 1000;
 
     public Read {
@@ -85,7 +85,7 @@ sealed interface Command {
   record Free(List<String> digests) implements Command {
     static final byte KIND = 4;
 
-    /** So many fit into {@link #MAX_BYTES}. */
+    /** The most digests in one entry. That many fit into {@link #MAX_BYTES}. */
     static final int MAX = 32;
   }
 

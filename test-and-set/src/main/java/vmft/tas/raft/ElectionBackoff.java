@@ -15,7 +15,7 @@ final class ElectionBackoff {
   private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(15);
   private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** So the timeout doubles up to three times. */
+  /** The most terms in a row that count, so the timeout doubles up to three times. */
   private static final int MAX_TERMS = 4;
 
   /** When this server has seen the latest terms begin. */

@@ -83,7 +83,10 @@ record Frame(int id, byte code, UUID group, byte[] body) {
     /** That call. */
     static final byte IDENTIFY = 8;
 
-    /** From a {@link QuietFollower}. Only the leader does not decline it. */
+    /**
+     * The question of a {@link QuietFollower} whether the server leads. All but the leader decline
+     * it.
+     */
     static final byte LEADS = 9;
 
     /** A question of {@code vmft doctor}, which the arbiter only carries. */

@@ -273,7 +273,9 @@ final class GroupClient implements AutoCloseable {
     transferLead(leader, null);
   }
 
-  /** Without a successor, the followers elect one. */
+  /**
+   * Asks the leader to hand its lead to a successor. Without a successor, the followers elect one.
+   */
   void transferLead(View leader, RaftPeerId successor) throws IOException {
     succeeded(
         rpc.sendRequest(

@@ -18,7 +18,7 @@ import vmft.tls.TlsSettings;
 final class HomeGroup {
   private final TlsSettings tls;
 
-  /** Null until a leader has answered. */
+  /** The group that this client stays with, or null until a leader has answered. */
   private volatile UUID home;
 
   private volatile boolean keepsTerms = true;

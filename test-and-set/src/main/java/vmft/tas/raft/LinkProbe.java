@@ -30,7 +30,7 @@ import vmft.tls.TlsSettings;
  * hears from the other end.
  */
 public final class LinkProbe implements AutoCloseable {
-  /** More than an Ethernet frame carries. Servers ignore the body of this request. */
+  /** The body of a probe, which is more than an Ethernet frame carries. Servers ignore it. */
   private static final byte[] PADDING = new byte[2048];
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);

@@ -59,7 +59,10 @@ final class Membership {
   /** How long a removal is tried, because the group may be electing a leader. */
   private static final Duration REMOVAL = Duration.ofSeconds(15);
 
-  /** Between two searches for another group. Each opens connections to the silent members. */
+  /**
+   * The interval between two searches for another group. Each opens connections to the silent
+   * members.
+   */
   private static final Duration LOOK = Duration.ofSeconds(2);
 
   /** A replica that cannot catch up for another reason must not keep the group electing. */

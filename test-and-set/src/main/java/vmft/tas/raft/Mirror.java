@@ -61,7 +61,7 @@ public record Mirror(
       }
     }
 
-    /** The same question as the table with this id understands it. */
+    /** Returns this question as the table with this id understands it. */
     Question in(long id) {
       return id == table ? this : new Question(from, end, id, 0, 0);
     }
@@ -73,7 +73,7 @@ public record Mirror(
   /** When the claim at a position of the range was repeated. */
   record Repetition(int position, long nanos) {}
 
-  /** Before the first read. */
+  /** Returns the mirror of a range before its first read. */
   public static Mirror empty(String from, String end) {
     return new Mirror(new Question(from, end, 0, 0, 0), Collections.emptyNavigableMap(), 0, false);
   }
@@ -156,7 +156,7 @@ public record Mirror(
     }
   }
 
-  /** As of the last answer, sorted by name. */
+  /** Returns the winners as of the last answer, sorted by name. */
   List<Winner> winners() {
     return claims.values().stream()
         .map(

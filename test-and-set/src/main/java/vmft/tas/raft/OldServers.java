@@ -26,7 +26,10 @@ final class OldServers implements AutoCloseable {
   private final TlsSettings tls;
   private final Duration timeout;
 
-  /** Null before the first request. Opening it takes seconds, so no lock of a caller is held. */
+  /**
+   * The client, or null before the first request. Opening it takes seconds, so no lock of a caller
+   * is held.
+   */
   private GroupClient client;
 
   private boolean closed;

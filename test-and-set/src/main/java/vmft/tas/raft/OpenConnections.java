@@ -19,10 +19,12 @@ import org.apache.ratis.util.ProtoUtils;
  * writes to everyone all the time. {@link #check} runs periodically.
  */
 final class OpenConnections {
-  /** After so many questions in a row without an answer, the other end has probably vanished. */
+  /**
+   * The number of unanswered questions in a row after which the other end has probably vanished.
+   */
   private static final int MAX_TIMEOUTS = 5;
 
-  /** After an answer. About as long as a replica takes to restart. */
+  /** The pause after an answer. It is about as long as a replica takes to restart. */
   private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private static final long QUIET_REST_NANOS = TimeUnit.SECONDS.toNanos(7);
@@ -73,8 +75,9 @@ final class OpenConnections {
   }
 
   /**
-   * After a failure gRPC waits up to two minutes before it connects again, and a returning replica
-   * could not vote for that long. A connection that is slow to open is left alone.
+   * Opens a connection again after a failure. gRPC itself would wait up to two minutes, and a
+   * returning replica could not vote for that long. A connection that is slow to open is left
+   * alone.
    */
   private void reconnectAfter(Throwable failure, RaftPeerId other) {
     Status.Code code = failure == null ? Status.Code.OK : Status.fromThrowable(failure).getCode();

@@ -28,20 +28,27 @@ final class QuietFollower implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(QuietFollower.class);
 
   /**
-   * For which one roll call suspends the timeout. Each host causes one at least every two seconds.
+   * The time for which one roll call suspends the timeout. Each host causes one at least every two
+   * seconds.
    */
   static final Duration LEASE = Duration.ofSeconds(8);
 
-  /** Between two candidates, which would otherwise split the votes. */
+  /** The delay between two candidates, which would otherwise split the votes. */
   private static final long TURN_MILLIS = 100;
 
-  /** Between two attempts to reach a leader that is cut off, or runs an earlier release. */
+  /**
+   * The interval between two attempts to reach a leader that is cut off, or runs an earlier
+   * release.
+   */
   private static final Duration RETRY = Duration.ofSeconds(2);
 
   private final ArbiterGroup cluster;
   private final TlsSettings tls;
 
-  /** Empty if this server runs ordinary Raft, and so never suspends its timeout. */
+  /**
+   * The access to Ratis's elections. It is empty if this server runs ordinary Raft, and so never
+   * suspends its timeout.
+   */
   private final Optional<RatisInternals.Elections> elections;
 
   /** All changes happen on it. Its tasks are short, and each request adds one at most. */
@@ -49,7 +56,7 @@ final class QuietFollower implements AutoCloseable {
       new ScheduledThreadPoolExecutor(
           1, Daemon.threads("test-and-set-follower"), new DiscardPolicy());
 
-  /** Null before the first question, like the next one. */
+  /** The leader that was asked last. This field and the next are null before the first question. */
   private Member leader;
 
   private ServerConnection connection;
@@ -58,7 +65,7 @@ final class QuietFollower implements AutoCloseable {
   private long askedAt = System.nanoTime() - RETRY.toNanos();
   private volatile long calledAt;
 
-  /** Null while the timeout applies. */
+  /** The present suspension, or null while the timeout applies. */
   private volatile Suspension suspension;
 
   private record Suspension(long term, AtomicInteger blockers) {}

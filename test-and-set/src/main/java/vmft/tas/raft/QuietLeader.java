@@ -22,7 +22,7 @@ final class QuietLeader implements DivisionProperties {
   /** Ratis sends two heartbeats within it. */
   private static final TimeDuration LONG = TimeDuration.valueOf(20, TimeUnit.SECONDS);
 
-  /** After new members or a failure, more of them are likely. */
+  /** The time after new members or a failure in which more of them are likely. */
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** Heartbeats resume well before the followers stop waiting. */
@@ -42,7 +42,7 @@ final class QuietLeader implements DivisionProperties {
   private long calledAt;
   private volatile boolean quiet;
 
-  /** Until then, the answers to the first heartbeats after a quiet time may be missing. */
+  /** The time until which the answers to the first heartbeats after a quiet time may be missing. */
   private volatile long awakeAt = troubledAt - LONG.toLong(TimeUnit.NANOSECONDS);
 
   private QuietLeader(Division own, Runnable writeEntry) {

@@ -169,7 +169,7 @@ final class RaftSettings {
     return parameters;
   }
 
-  /** For the {@link Frame frames} of clients; null if the group uses no TLS. */
+  /** Returns the TLS for the {@link Frame frames} of clients, or null if the group uses none. */
   static SslContext encryptionOfFrames(ArbiterGroup group, TlsSettings tls) {
     if (!group.isProtectedBy(tls)) {
       return null;
@@ -193,9 +193,9 @@ final class RaftSettings {
   }
 
   /**
-   * By default a dead leader is replaced after 300 to 600 ms, so a claim takes less than a second
-   * even then. It sends heartbeats twice in the shorter time, which leaves time for those a busy
-   * host delays. An unnecessary election is harmless.
+   * Sets the timeouts of elections. By default a dead leader is replaced after 300 to 600 ms, so a
+   * claim takes less than a second even then. It sends heartbeats twice in the shorter time, which
+   * leaves time for those a busy host delays. An unnecessary election is harmless.
    */
   private static void setTimes(RaftProperties properties, long silenceMillis) {
     long longest = Math.max(LEADER_SILENCE.toMillis(), silenceMillis);

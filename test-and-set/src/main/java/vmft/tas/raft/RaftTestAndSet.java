@@ -50,12 +50,15 @@ public final class RaftTestAndSet implements TestAndSet {
   static final int MAX_REQUESTS = 16;
 
   /**
-   * After these probes a claim takes a fraction of the time, because the code of its way is
-   * compiled. That holds for a fixed group, whose servers log probes and compile early.
+   * The number of probes after which a claim takes a fraction of the time, because the code on its
+   * path is compiled. That holds for a fixed group, whose servers log probes and compile early.
    */
   private static final int WARM_UP_PROBES = 60;
 
-  /** Until then a machine starts or gets a new backup, and needs the processors itself. */
+  /**
+   * The delay before the warm-up. Until then a machine starts or gets a new backup, and needs the
+   * processors itself.
+   */
   private static final int SECONDS_TO_WARM_UP = 5;
 
   /** Limits how long a client waits for one replica before it opens a new connection. */
@@ -77,7 +80,7 @@ public final class RaftTestAndSet implements TestAndSet {
   private final AtomicLong probesAnswered = new AtomicLong();
   private final byte[] probe = Command.Probe.create().encodeRequest();
 
-  /** By their first question. */
+  /** The mirrors, by their first question. */
   private final Map<Mirror.Question, Mirror> mirrors = new ConcurrentHashMap<>();
 
   private final AtomicLong refreshed = new AtomicLong(System.nanoTime());
@@ -259,11 +262,12 @@ public final class RaftTestAndSet implements TestAndSet {
   }
 
   /**
-   * In a fixed group, some seconds after the second success, further probes start in the
+   * Probes the group. It asks every replica, because the connections to the others are needed when
+   * the leader dies.
+   *
+   * <p>In a fixed group, some seconds after the second success, further probes start in the
    * background, for about half a second. The first one only connects, perhaps long before a
    * recovery has ended.
-   *
-   * <p>Asks every replica, because the connections to the others are needed when the leader dies.
    */
   @Override
   public CompletionStage<Boolean> reachable(Duration timeout) {
@@ -409,7 +413,7 @@ public final class RaftTestAndSet implements TestAndSet {
     PATIENT,
     /** Clients may wait for a claim or a probe. */
     URGENT,
-    /** Also asks each replica at least once, even when another one has answered. */
+    /** The request also goes to each replica at least once, even when another one has answered. */
     TO_ALL
   }
 
@@ -454,8 +458,9 @@ public final class RaftTestAndSet implements TestAndSet {
     private static final long RETRY_MILLIS = 20;
 
     /**
-     * The same while the group starts, or after more than an election's time. Its hosts are then
-     * probably short of CPU, and quick retries would take what they need to elect a leader.
+     * The pause before a retry while the group starts, or after more than an election's time. Its
+     * hosts are then probably short of CPU, and quick retries would take what they need to elect a
+     * leader.
      */
     private static final long SLOW_RETRY_MILLIS = 250;
 

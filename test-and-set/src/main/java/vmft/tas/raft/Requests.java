@@ -47,12 +47,12 @@ final class Requests implements AutoCloseable {
   private final Callbacks callbacks;
   private final Optional<RatisInternals.Elections> elections;
 
-  /** Null in a fixed group. */
+  /** The roll call, or null in a fixed group. */
   private final RollCall rollCall;
 
   private final QuietFollower follower;
 
-  /** Null until it has started. */
+  /** The Raft server, or null until it has started. */
   private volatile RaftServer server;
 
   private volatile Function<byte[], CompletionStage<byte[]>> examiner = NO_EXAMINER;
@@ -94,7 +94,9 @@ final class Requests implements AutoCloseable {
     return follower.isQuiet(own) || leader.filter(QuietLeader::isQuiet).isPresent();
   }
 
-  /** Empty if this server runs ordinary Raft. */
+  /**
+   * Returns the quiet leader for this server's division, or empty if the server runs ordinary Raft.
+   */
   private Optional<QuietLeader> quietLeader(Division own) {
     Runnable writeEntry =
         () -> {
@@ -231,7 +233,7 @@ final class Requests implements AutoCloseable {
     return CompletableFuture.completedStage(answer);
   }
 
-  /** For threads that must not block. */
+  /** Submits a request to the log on another thread, for callers that must not block. */
   private CompletionStage<byte[]> log(Division own, byte[] request) {
     return CompletableFuture.supplyAsync(
             () -> submit(own, request, RaftClientRequest.writeRequestType()), threads)

@@ -23,7 +23,7 @@ import vmft.tls.TlsSettings;
  * lists hosts of the other, so a host that asks also says where it is.
  */
 final class Rivals {
-  /** As many as a list of hosts has at most. */
+  /** The most hosts that are tracked, which is as many as a list of hosts can have. */
   private static final int MAX_HOSTS = 100;
 
   private final ArbiterGroup cluster;
@@ -101,7 +101,10 @@ final class Rivals {
     }
   }
 
-  /** Of two hosts with one name or one address, the later one counts. */
+  /**
+   * Returns the other hosts without duplicates. Of two with one name or one address, the later one
+   * counts.
+   */
   private List<Member> distinct(Collection<Member> hosts) {
     Map<String, Member> byName = new LinkedHashMap<>();
     for (Member host : hosts) {
@@ -140,7 +143,10 @@ final class Rivals {
     return new Survey(client, views, ownLeader, best.map(leaders::get));
   }
 
-  /** Empty if the host does not answer, or belongs to another cluster. */
+  /**
+   * Asks a host for its founding. Returns empty if it does not answer, or belongs to another
+   * cluster.
+   */
   private Optional<Founding> founding(Member host, View view, GroupClient client, boolean calls) {
     Optional<Caller> caller = cluster.cluster().filter(it -> calls).map(it -> new Caller(it, self));
     try {

@@ -42,13 +42,13 @@ final class RollCall implements AutoCloseable {
   /** A follower that takes longer is not awaited again until it has answered in time. */
   private static final Duration PATIENCE = Duration.ofMillis(250);
 
-  /** Of a request to a follower; see {@link Connection}. */
+  /** The timeout of a request to a follower; see {@link Connection}. */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** Between two connections to a follower that is down or old. */
+  /** The interval between two connections to a follower that is down or old. */
   private static final Duration RECONNECT = Duration.ofSeconds(2);
 
-  /** Their names fit into a request. */
+  /** The most callers that one round serves. Their names fit into a request. */
   private static final int MAX_PER_ROUND = 200;
 
   private final ArbiterGroup cluster;

@@ -37,10 +37,10 @@ final class ServerConnection implements AutoCloseable {
   private final AtomicInteger ids = new AtomicInteger();
   private final Map<Integer, CompletableFuture<Frame>> pending = new ConcurrentHashMap<>();
 
-  /** Null until the server has greeted. */
+  /** The stream to the server, or null until the server has greeted. */
   private volatile OutputStream out;
 
-  /** Null while the connection lasts. */
+  /** Why the connection has ended, or null while it lasts. */
   private volatile IOException end;
 
   /** The requests that wait for the greeting, by their ids. Also the lock for writing. */
@@ -112,7 +112,7 @@ final class ServerConnection implements AutoCloseable {
     return send(kind, group, body, Duration.ZERO);
   }
 
-  /** The same for a request that the server may hold back for some time. */
+  /** Sends a request that the server may hold back for some time, which extends the timeout. */
   CompletableFuture<Frame> send(byte kind, UUID group, byte[] body, Duration held) {
     int id = ids.incrementAndGet();
     long began = System.nanoTime() + held.toNanos();

@@ -54,7 +54,7 @@ final class Servers implements AutoCloseable {
   private final Map<Member, ServerConnection> connections = new HashMap<>();
   private final Set<Member> old = new HashSet<>();
 
-  /** Null while no server is old. */
+  /** The way to old servers, or null while no server is old. */
   private OldServers fallback;
 
   private boolean closed;
@@ -184,7 +184,7 @@ final class Servers implements AutoCloseable {
     }
   }
 
-  /** Empty if the server runs an earlier release. */
+  /** Asks a server for its standing. Returns empty if it runs an earlier release. */
   Optional<Standing> standing(Member server, UUID raftGroup) throws IOException {
     byte[] question = Standing.question(Optional.empty());
     return call(

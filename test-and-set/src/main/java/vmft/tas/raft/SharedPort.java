@@ -38,7 +38,10 @@ import vmft.tls.Newcomers;
  * wait two seconds before it ends them.
  */
 final class SharedPort implements ServerInterceptor, AutoCloseable {
-  /** For connections: the other replicas, and two per live machine. */
+  /**
+   * The number of threads for connections, which come from the other replicas and twice from each
+   * live machine.
+   */
   private static final int SERVER_THREADS = 4;
 
   private static final long CLOSE_SECONDS = 5;

@@ -114,7 +114,10 @@ final class StorageDirectory implements AutoCloseable {
     }
   }
 
-  /** Without O_DIRECT, every file is replaced. They are small. */
+  /**
+   * Refuses the fallback for a file system without O_DIRECT, so that every file is replaced there.
+   * The files are small.
+   */
   private static void refuseEviction(long offset, long length) throws IOException {
     throw new IOException("the file system has no direct reads");
   }
@@ -217,7 +220,7 @@ final class StorageDirectory implements AutoCloseable {
         : RaftSettings.describe(failure);
   }
 
-  /** Of the last entry in a snapshot; -1 for other files. */
+  /** Returns the index of the last entry in a snapshot, or -1 for other files. */
   private static long indexOf(Path file) {
     Matcher name = SimpleStateMachineStorage.SNAPSHOT_REGEX.matcher(file.getFileName().toString());
     return name.matches() ? Long.parseLong(name.group(2)) : -1;

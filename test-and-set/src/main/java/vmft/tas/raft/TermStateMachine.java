@@ -51,7 +51,10 @@ final class TermStateMachine extends BaseStateMachine {
   private volatile boolean leaderKnown;
   private volatile boolean freedSinceSnapshot;
 
-  /** Null if there is none. The storage would list its folder for each entry to find that out. */
+  /**
+   * The latest snapshot, or null if there is none. The storage would list its folder for each entry
+   * to find that out.
+   */
   private volatile SnapshotInfo latest;
 
   /** Answers the question for a {@link Standing}. */
@@ -192,7 +195,10 @@ final class TermStateMachine extends BaseStateMachine {
     return freedSinceSnapshot;
   }
 
-  /** Also searches the log, which a replica without a leader has not applied. */
+  /**
+   * Whether any machine has been claimed. It also searches the log, which a replica without a
+   * leader has not applied.
+   */
   boolean hasMachines() throws IOException {
     long next = getLastAppliedTermIndex().getIndex() + 1;
     if (table.hasMachines()) {

@@ -48,7 +48,10 @@ public final class TermTable {
   private static final short VERSION = 1;
   private static final int SNAPSHOT_HEADER_BYTES = Integer.BYTES + Short.BYTES + Integer.BYTES;
 
-  /** At most 550 bytes each. A position among them fits into 16 bits. */
+  /**
+   * The most machines in the table. Each takes at most 550 bytes, and a position among them fits
+   * into 16 bits.
+   */
   static final int MAX_MACHINES = 50_000;
 
   /** The newest won claim of each machine. Sorted, so that equal tables have equal snapshots. */

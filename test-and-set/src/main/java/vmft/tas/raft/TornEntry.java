@@ -50,7 +50,7 @@ final class TornEntry {
     return file.getFileName().toString().startsWith("log_inprogress_");
   }
 
-  /** Its offset, or that of the zeros behind the last entry. */
+  /** Returns the offset of the first invalid entry, or that of the zeros after the last entry. */
   private static int firstInvalidEntry(byte[] log) {
     int offset = HEADER_BYTES;
     for (int end = end(log, offset); end > offset && isValid(log, offset, end); ) {

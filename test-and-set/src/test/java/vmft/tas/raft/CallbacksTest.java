@@ -28,7 +28,7 @@ import vmft.tls.TlsSettings;
 final class CallbacksTest {
   private static final Duration LONG = Duration.ofSeconds(60);
 
-  /** Enough for several elections. */
+  /** A short wait that is enough for several elections. */
   private static final Duration SHORT = Duration.ofSeconds(3);
 
   private static Path issued;

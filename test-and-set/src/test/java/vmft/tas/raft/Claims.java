@@ -7,7 +7,10 @@ import vmft.tas.TestAndSet.Verdict;
 
 /** Blocking versions of the client's methods. */
 final class Claims {
-  /** Longer than any election on a busy machine, so UNKNOWN means that there is no majority. */
+  /**
+   * A timeout that is longer than any election on a busy machine, so UNKNOWN means that there is no
+   * majority.
+   */
   static final Duration PATIENT = Duration.ofSeconds(15);
 
   private Claims() {}

@@ -59,7 +59,7 @@ class ClientProtocolTest {
     return ArbiterServer.start(group, tls, id, folder.resolve(id));
   }
 
-  /** As in 8ae2b1e2, gRPC has the port to itself. */
+  /** Starts a server as commit 8ae2b1e2 did, where gRPC has the port to itself. */
   private RaftServer startOld(String id, TlsSettings tls) throws IOException {
     Member member = group.member(id).orElseThrow();
     RaftProperties properties =

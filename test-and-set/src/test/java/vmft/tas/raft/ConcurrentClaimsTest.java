@@ -24,7 +24,9 @@ class ConcurrentClaimsTest {
   private static final int CLAIMANTS = 4;
   private static final int TERMS = 30;
 
-  /** Short timeouts make some claims give up before they are answered. */
+  /**
+   * The timeouts of the claims. The short ones make some claims give up before they are answered.
+   */
   private static final Duration[] DEADLINES = {
     Duration.ofMillis(3), Duration.ofMillis(30), Duration.ofSeconds(1), Duration.ofSeconds(10)
   };

@@ -32,7 +32,9 @@ import vmft.tls.TlsSettings;
 /** Snapshots replace the log, and no claim is lost. */
 @Tag("slow")
 class SnapshotsInTheGroupTest {
-  /** Small enough that a hundred claims with long names cause several snapshots and log files. */
+  /**
+   * Limits so small that a hundred claims with long names cause several snapshots and log files.
+   */
   private static final RaftSettings.LogLimits SMALL =
       new RaftSettings.LogLimits(20, 4096, Duration.ZERO);
 

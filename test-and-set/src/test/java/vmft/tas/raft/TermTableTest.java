@@ -171,7 +171,7 @@ class TermTableTest {
     }
   }
 
-  /** With a valid checksum. */
+  /** The hostile snapshot has a valid checksum. */
   @Test
   void hostileSnapshotIsReadOrRefused() {
     claimTwoTerms();

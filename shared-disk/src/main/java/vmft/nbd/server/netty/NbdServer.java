@@ -57,7 +57,7 @@ public final class NbdServer implements AutoCloseable {
   private final ChannelGroup connections =
       new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
-  /** Those that have opened an export, or are about to. The others are newcomers. */
+  /** The connections that have opened an export, or are about to. The others are newcomers. */
   private final ChannelGroup clients = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
   private final Newcomers newcomers;
@@ -152,7 +152,7 @@ public final class NbdServer implements AutoCloseable {
     return exports;
   }
 
-  /** Empty if connections are plain. */
+  /** Returns the server's TLS, or empty if connections are plain. */
   Optional<SslContext> tls() {
     return tls;
   }

@@ -140,7 +140,10 @@ final class TransmissionHandler extends ByteToMessageDecoder {
   private final class IncomingWrite {
     private final Request request;
 
-    /** Null if the data is skipped, because the request is refused or memory is short. */
+    /**
+     * The request's data. It is null if the data is skipped, because the request is refused or
+     * memory is short.
+     */
     private ByteBuf data;
 
     private long missing;
@@ -239,7 +242,10 @@ final class TransmissionHandler extends ByteToMessageDecoder {
   private static final class Latency {
     private static final long SLOW_NANOS = 100_000;
 
-    /** Longer requests gain more from parallel execution than they lose. */
+    /**
+     * The longest request that the event loop executes itself. Longer ones gain more from parallel
+     * execution than they lose.
+     */
     private static final int MAX_LENGTH = 256 << 10;
 
     private static final int STEP_UP = 4;

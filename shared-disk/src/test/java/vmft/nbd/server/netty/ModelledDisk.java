@@ -19,7 +19,10 @@ import vmft.testing.Steps;
  * a model of the disk.
  */
 final class ModelledDisk {
-  /** Not a power of two, and more than the server's event loop reads or writes by itself. */
+  /**
+   * The disk's size. It is no power of two, and more than the server's event loop reads or writes
+   * by itself.
+   */
   static final int BYTES = 301 << 10;
 
   /** Replies that the sockets can hold while the client is still sending. */

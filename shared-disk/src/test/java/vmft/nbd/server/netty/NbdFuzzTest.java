@@ -76,7 +76,7 @@ final class NbdFuzzTest implements FuzzTarget {
     }
   }
 
-  /** With FUA, another thread executes them. */
+  /** The requests have FUA, so another thread executes them. */
   @Test
   void emptyReadsAndWritesAreAnswered() throws IOException {
     try (FuzzTarget closed = this;
