@@ -125,7 +125,7 @@ public class ChildProcess implements AutoCloseable {
     return process.isAlive();
   }
 
-  /** Empty while the process runs. */
+  /** Returns the exit code, or empty while the process runs. */
   public final OptionalInt exitCode() {
     return process.isAlive() ? OptionalInt.empty() : OptionalInt.of(process.exitValue());
   }

@@ -30,8 +30,9 @@ public final class Cluster implements AutoCloseable {
   static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   /**
-   * For processes without a guest: C1 alone starts fast and leaves the cores to the replicas. It
-   * compiles after a few calls, because these processes have little work and clients wait for it.
+   * The JVM options for processes without a guest. C1 alone starts fast and leaves the cores to the
+   * replicas. It compiles after a few calls, because these processes have little work and clients
+   * wait for it.
    */
   public static final List<String> SMALL_JVM =
       List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=0.1");
@@ -53,7 +54,7 @@ public final class Cluster implements AutoCloseable {
   private final List<String> switchOptions = new ArrayList<>();
   private VmftProcess networkSwitch;
 
-  /** Null if the replicas are started by hand. */
+  /** The hosts, or null if the replicas are started by hand. */
   private HostGroup hosts;
 
   /** Prepares a cluster of hosts, whose pair {@code vmft up} starts. Starts nothing. */
@@ -100,7 +101,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * The same for another host.
+   * Returns a free port of another host.
    *
    * @param host a host of the lab; without a lab, all are this computer
    */
@@ -119,7 +120,10 @@ public final class Cluster implements AutoCloseable {
     return published;
   }
 
-  /** The same for a port that the user has chosen, as {@code vmft switch --publish} takes it. */
+  /**
+   * Publishes a port that the user has chosen, as {@code vmft switch --publish} takes it. Call this
+   * before the services start.
+   */
   public void publish(String publication) {
     switchOptions.add("--publish=" + publication);
   }
@@ -134,7 +138,7 @@ public final class Cluster implements AutoCloseable {
     startSwitch(capture);
   }
 
-  /** The same for the switch alone. */
+  /** Starts only the switch, and returns at once. */
   public void startSwitch(boolean capture) throws IOException {
     if (capture) {
       switchOptions.add("--capture=" + captures());
@@ -143,7 +147,7 @@ public final class Cluster implements AutoCloseable {
     networkSwitch = start("switch", SMALL_JVM, Programs.concat(command, switchOptions));
   }
 
-  /** The same for the arbiter alone. */
+  /** Starts only the arbiter, and returns at once. */
   public void startArbiter() throws IOException {
     for (int replica = 0; replica < ARBITER_REPLICAS; replica++) {
       arbiter.add(hasHosts() ? startHost(HostGroup.NAMES.get(replica)) : startArbiter(replica));
@@ -211,7 +215,10 @@ public final class Cluster implements AutoCloseable {
     return startOn(Lab.WITNESS, name, folder, jvmOptions, arguments);
   }
 
-  /** The same on another host, see {@link #freePort(String)}, and with another folder. */
+  /**
+   * Starts a vmft process on another host, with its logs in another folder; see {@link
+   * #freePort(String)}.
+   */
   VmftProcess startOn(
       String host, String name, Path logs, List<String> jvmOptions, List<String> arguments)
       throws IOException {

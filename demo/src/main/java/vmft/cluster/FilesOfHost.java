@@ -35,7 +35,7 @@ public record FilesOfHost(HostGroup hosts, String host) {
     return new DamageLog(folder()).read();
   }
 
-  /** As a bad disk does it: the file's time stays. */
+  /** Flips a bit as a bad disk does, so the file's time stays. */
   public static void flipBit(Path file, long offset) throws IOException {
     FileTime modified = Files.getLastModifiedTime(file);
     try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {

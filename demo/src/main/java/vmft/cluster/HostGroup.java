@@ -54,7 +54,7 @@ public final class HostGroup implements AutoCloseable {
   private final Set<String> powered = new TreeSet<>();
   private final Map<String, List<String>> serviceOptions = new HashMap<>();
 
-  /** By host, then by command. */
+  /** The processes, by host and then by command. */
   private final Map<String, Map<String, VmftProcess>> processes = new HashMap<>();
 
   private UnaryOperator<List<String>> release = withJava();
@@ -63,11 +63,11 @@ public final class HostGroup implements AutoCloseable {
   public enum Site {
     /** Processes on the loopback address. A power cut kills them, and loses no written data. */
     LOOPBACK,
-    /** The same, with TLS between them. */
+    /** Processes on the loopback address, with TLS between them. */
     LOOPBACK_WITH_TLS,
     /**
-     * Like {@link #LOOPBACK}, but only the last host has 127.0.0.1. The claims of de3c8ab0 name a
-     * host only by its address.
+     * Processes on loopback addresses, of which only the last host has 127.0.0.1. The claims of
+     * de3c8ab0 name a host only by its address.
      */
     LOOPBACK_APART,
     /** Network namespaces, whose links can be cut. */
@@ -91,13 +91,15 @@ public final class HostGroup implements AutoCloseable {
     this(folder, site, NAMES);
   }
 
-  /** The same with other hosts, which a lab does not have. */
+  /** Installs hosts with other names, which a lab does not have. */
   public HostGroup(Path folder, Site site, List<String> names)
       throws IOException, InterruptedException {
     this(folder, site, names, folder.resolve("certs"));
   }
 
-  /** The same with the folder of a certificate authority that other processes already trust. */
+  /**
+   * Installs hosts with the folder of a certificate authority that other processes already trust.
+   */
   HostGroup(Path folder, Site site, List<String> names, Path authority)
       throws IOException, InterruptedException {
     this.names = names;
@@ -158,7 +160,7 @@ public final class HostGroup implements AutoCloseable {
     return folder.resolve(host);
   }
 
-  /** For this process's connections. */
+  /** Returns the TLS settings for this process's connections. */
   public TlsSettings tls() {
     return tls;
   }
@@ -194,7 +196,7 @@ public final class HostGroup implements AutoCloseable {
     return command(host, arguments, release);
   }
 
-  /** The same with its own way to make a command line. */
+  /** Returns a command on a host, whose command line the given release makes. */
   ProcessBuilder command(String host, List<String> arguments, UnaryOperator<List<String>> release) {
     List<String> line = new ArrayList<>(site.isLab() ? Lab.on(host) : List.of());
     if (site.isLab() && arguments.indexOf("host") == 0) {
@@ -389,7 +391,7 @@ public final class HostGroup implements AutoCloseable {
     startService(host);
   }
 
-  /** The same for every host. */
+  /** Gives every host its power back, and starts its service. */
   public void bootAll() throws IOException, InterruptedException {
     for (String host : names) {
       boot(host);
@@ -478,7 +480,10 @@ public final class HostGroup implements AutoCloseable {
     return awaitProtectionOfAll().get(0);
   }
 
-  /** The same, with the status of each machine. */
+  /**
+   * Waits until every machine is PROTECTED and reached through every host, and returns the status
+   * of each.
+   */
   public List<Checkup> awaitProtectionOfAll() throws InterruptedException {
     return awaitAll(
         it ->

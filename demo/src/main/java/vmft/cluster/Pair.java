@@ -32,10 +32,13 @@ public final class Pair implements AutoCloseable {
   private final HostAndPort primaryConsole = Cluster.freePort("a");
   private final HostAndPort backupConsole = Cluster.freePort("b");
 
-  /** Between the replicas; null unless {@link Settings#cuttable}, like {@link #cable}. */
+  /**
+   * The relay between the replicas. Like {@link #cable}, it is null unless {@link
+   * Settings#cuttable}.
+   */
   private Relay relay;
 
-  /** Between the primary and the switch. */
+  /** The relay between the primary and the switch. */
   private Relay cable;
 
   private VmftProcess backup;
@@ -87,7 +90,7 @@ public final class Pair implements AutoCloseable {
     return protect(settings.options());
   }
 
-  /** The same with other options for the primary. */
+  /** Starts the primary with other options, and waits until the machine is protected. */
   public Pair protect(List<String> options) throws IOException, InterruptedException {
     HostAndPort peer = backupAddress;
     HostAndPort network = cluster.switchAddress();

@@ -76,7 +76,10 @@ public final class Programs {
     return attempt(command).ofSuccess();
   }
 
-  /** The same for a program with an environment or a folder of its own. */
+  /**
+   * Returns what a program with its own environment or folder has printed, or throws its last line
+   * if it fails.
+   */
   public static String output(ProcessBuilder program) throws IOException, InterruptedException {
     return attempt(program).ofSuccess();
   }

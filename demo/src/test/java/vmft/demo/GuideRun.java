@@ -19,7 +19,7 @@ final class GuideRun {
 
   private final Path folder;
 
-  /** For each line of output. */
+  /** The time allowed for each line of output. */
   int patienceSeconds = 240;
 
   /** What the hosts boot; empty for hosts without systemd. */

@@ -31,7 +31,7 @@ class LabTest {
     assumeTrue(run(log, List.of(LAB, "up", "true")) == 0, () -> text(log));
   }
 
-  /** With the default limits for silence. */
+  /** The replicas have the default limits for silence. */
   @Test
   void machineSurvivesItsHostAndGetsANewBackupWithARoundTripOf100Milliseconds() throws Exception {
     String run = folder.resolve("run").toString();

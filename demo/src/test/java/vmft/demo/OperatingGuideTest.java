@@ -26,7 +26,7 @@ class OperatingGuideTest {
     guide = new GuideRun(folder);
   }
 
-  /** From empty hosts to the replacement of a dead one. */
+  /** The tutorial leads from empty hosts to the replacement of a dead one. */
   @Test
   void everyCommandOfTheManualPrintsWhatItSays() throws Exception {
     guide.buildImage("linux", "--arch", "amd64", "--package", "postgresql");

@@ -49,7 +49,7 @@ public final class TestCluster implements AutoCloseable {
     this.cluster = cluster;
   }
 
-  /** For tests that attack the arbiter. */
+  /** Starts a cluster whose arbiter has processes of its own, for tests that attack it. */
   static TestCluster withArbiterProcesses(Path folder) throws IOException, InterruptedException {
     Cluster cluster = new Cluster(folder.resolve("services"));
     cluster.startServices(true);

@@ -26,7 +26,7 @@ final class UserCommand implements AutoCloseable {
     return start(folder, Map.of(), arguments);
   }
 
-  /** Its stdin is empty, as with {@code </dev/null}. */
+  /** Starts a command whose stdin is empty, as with {@code </dev/null}. */
   static UserCommand start(Path folder, Map<String, String> environment, String... arguments)
       throws IOException {
     List<String> line = JavaCommand.of(List.of(), List.of(arguments));
@@ -44,7 +44,7 @@ final class UserCommand implements AutoCloseable {
     return new UserCommand(builder.start(), out, err);
   }
 
-  /** Its exit code. */
+  /** Waits for the command, and returns its exit code. */
   int await() throws InterruptedException {
     if (!process.waitFor(1, TimeUnit.MINUTES)) {
       throw new AssertionError("the command did not end within a minute");

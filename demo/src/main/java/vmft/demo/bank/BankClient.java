@@ -41,7 +41,7 @@ public final class BankClient extends UdpClient {
     NO_MONEY,
     BAD_REQUEST,
     STALE,
-    /** Not executed; try again later. */
+    /** The request was not executed, and the client should try again later. */
     BUSY,
     /** The outcome is unknown. */
     DISK_ERROR
@@ -94,7 +94,7 @@ public final class BankClient extends UdpClient {
     }
   }
 
-  /** Empty unless the response says whether the transfer was made. */
+  /** Returns the answer in a response, or empty unless that says whether the transfer was made. */
   private Optional<Answer> outcome(Response response) {
     boolean made = response.status() == Status.OK;
     return made || response.status() == Status.NO_MONEY
@@ -137,7 +137,7 @@ public final class BankClient extends UdpClient {
         .array();
   }
 
-  /** Empty unless the payload is a complete response with a known status. */
+  /** Decodes a payload. Returns empty unless it is a complete response with a known status. */
   public static Optional<Response> decode(byte[] payload) {
     ByteBuffer in = ByteBuffer.wrap(payload).order(ByteOrder.LITTLE_ENDIAN);
     boolean complete = payload.length == RESPONSE_BYTES || payload.length == STATE_BYTES;

@@ -86,8 +86,8 @@ public final class BankCluster implements AutoCloseable {
   }
 
   /**
-   * After {@link #checkBooks}: compares every sector with the log of a machine that has powered
-   * off.
+   * Compares every sector with the log of a machine that has powered off. Call it after {@link
+   * #checkBooks}.
    *
    * @return the number of requests in that log
    */

@@ -74,7 +74,10 @@ public record BankImage(
     private static final int HEADER_BYTES = 64;
     private static final int ACCOUNTS_PER_PART = ACCOUNTS / (PARTS - 1);
 
-    /** Empty unless all parts are complete and belong to one checkpoint of this bank. */
+    /**
+     * Parses a checkpoint. Returns empty unless all parts are complete and belong to one checkpoint
+     * of this bank.
+     */
     static Optional<Checkpoint> parse(ByteBuffer sectors, long bank) {
       List<Long> balances = new ArrayList<>();
       for (int part = 0; part < PARTS; part++) {

@@ -84,7 +84,7 @@ record JournalBlock(long number, long first, long chain, List<Transfer> transfer
     return product ^ product >>> 29;
   }
 
-  /** Empty unless the sector is a complete block of this bank. */
+  /** Parses a sector. Returns empty unless it is a complete block of this bank. */
   static Optional<JournalBlock> parse(ByteBuffer sector, long bank) {
     int count = sector.getInt(40);
     boolean complete =

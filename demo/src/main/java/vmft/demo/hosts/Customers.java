@@ -26,7 +26,7 @@ import vmft.json.Json;
  */
 final class Customers implements AutoCloseable {
 
-  /** For each client. Leaves a small computer the time for a state transfer. */
+  /** The rate of each client. It leaves a small computer the time for a state transfer. */
   private static final int ORDERS_PER_SECOND = 10;
 
   /** A host may accept a connection while the shop still starts, and never answer on it. */

@@ -36,7 +36,7 @@ public final class DemoBlackoutCommand extends Demo {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int CLIENTS = 4;
 
-  /** Before the blackout, at least. */
+  /** The least number of answers before the blackout. */
   private static final int ANSWERS = 400;
 
   @Mixin private ArchitectureOption arch;

@@ -20,7 +20,7 @@ import vmft.picture.PictureData.Check;
 public record TwoBackupsDemo(Path folder, Screen screen, String guest, int clientCount, long seed) {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  /** Before the first failure and after the second one. */
+  /** The number of answers to wait for before the first failure, and after the second one. */
   private static final int ANSWERS = 400;
 
   /** The outcome, also printed by {@code --json}. */

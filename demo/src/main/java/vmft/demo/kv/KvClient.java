@@ -55,8 +55,8 @@ public final class KvClient extends UdpClient {
   }
 
   /**
-   * As the only client behind a published port, adds one to a number in the guest's memory, and
-   * returns the sum.
+   * Adds one to a number in the guest's memory, and returns the sum. The caller must be the only
+   * client behind the published port.
    *
    * @param sequence must grow with each call; the guest recognizes a repeated request by it
    */
@@ -79,7 +79,9 @@ public final class KvClient extends UdpClient {
         .array();
   }
 
-  /** Empty unless the payload is a valid response to this request of this client. */
+  /**
+   * Decodes a payload. Returns empty unless it is a valid response to this request of this client.
+   */
   static Optional<Answer> decode(byte[] payload, long client, long sequence) {
     if (payload.length != RESPONSE_BYTES) {
       return Optional.empty();

@@ -16,7 +16,10 @@ final class RequestMix {
   /** Keepsake keys start here; the client's number is in the upper half. */
   private static final long FIRST_KEEPSAKE_KEY = 1L << 48;
 
-  /** For each client, so that the keepsakes of 29 clients fit into the store's 65,536 keys. */
+  /**
+   * The most keepsakes of each client, so that those of 29 clients fit into the store's 65,536
+   * keys.
+   */
   private static final int MAX_KEEPSAKES = 2_000;
 
   private final Random random;

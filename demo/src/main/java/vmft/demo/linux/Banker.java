@@ -85,7 +85,7 @@ final class Banker {
         "%d accounts hold %d; %d differ from the journal".formatted(ACCOUNTS, sum, wrong));
   }
 
-  /** Its connection, which others may use when it has stopped. */
+  /** Returns the banker's connection, which others may use when it has stopped. */
   PostgresClient postgres() {
     return postgres;
   }

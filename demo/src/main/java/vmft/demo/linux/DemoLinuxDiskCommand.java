@@ -30,7 +30,7 @@ import vmft.demo.scenario.Workload;
 public final class DemoLinuxDiskCommand extends FailoverDemo {
   private static final int DISK_MIB = 64;
 
-  /** Of the guest's service {@code records}. */
+  /** The port of the guest's service {@code records}. */
   private static final int SERVER_PORT = 7002;
 
   /** Linux complains about tasks that wait for more than two minutes. */

@@ -15,7 +15,10 @@ import java.util.regex.Pattern;
 
 /** A client that speaks its protocol directly on a TCP connection. */
 public abstract class GuestConnection extends GuestClient {
-  /** Of a line, and of any other part of an answer. Enough for a shop's orders of several hours. */
+  /**
+   * The size limit of a line, and of any other part of an answer. It is enough for a shop's orders
+   * of several hours.
+   */
   private static final int MAX_BYTES = 8 << 20;
 
   private static final Pattern CONTENT_LENGTH = Pattern.compile("Content-Length: (\\d{1,9})");

@@ -20,7 +20,7 @@ import vmft.setup.Guests;
 
 /** Finds Linux guests, and waits for them to boot. */
 public final class LinuxBoot {
-  /** From the login prompt until a server answers. */
+  /** The time allowed from the login prompt until a server answers. */
   static final Duration SERVER_START = Duration.ofMinutes(1);
 
   /** The guest's init prints this once all services run. */
@@ -55,7 +55,9 @@ public final class LinuxBoot {
     return "--append=" + GuestFolder.read(guest).append() + " " + words;
   }
 
-  /** The same as {@link #await(String, Pair, Screen)} for a guest of {@code vmft image linux}. */
+  /**
+   * Waits as {@link #await(String, Pair, Screen)} does, for a guest of {@code vmft image linux}.
+   */
   public static ConsoleProcess await(Pair pair, Screen screen)
       throws IOException, InterruptedException {
     return await(READY, pair, screen);

@@ -10,7 +10,7 @@ import java.time.Duration;
 /** Reads the same page again and again over one HTTP connection. */
 final class PageReader extends GuestConnection {
 
-  /** Null before the first answer. */
+  /** The page, or null before the first answer. */
   private String page;
 
   PageReader(InetSocketAddress address, Duration timeout) throws IOException {

@@ -66,7 +66,7 @@ final class RecordClient extends GuestConnection {
     return number + 1 + before * RecordWorkload.CLIENTS;
   }
 
-  /** For any thread. */
+  /** Returns how many records are sent and acknowledged. Any thread may call this. */
   Progress progress() {
     long known = acknowledged.get(); // first, so that it is not more than what was sent
     return new Progress(sent.get(), known);

@@ -30,7 +30,7 @@ final class RecordWorkload extends Workload {
   /** Several writers in the guest append to one file, each with its own fsync. */
   static final int CLIENTS = 3;
 
-  /** Of each client; more than any disk can store. */
+  /** The highest rate of each client, which is more than any disk can store. */
   private static final int MAX_WRITES_PER_SECOND = 10_000;
 
   private static final Duration SHELL_TIMEOUT = Duration.ofSeconds(30);

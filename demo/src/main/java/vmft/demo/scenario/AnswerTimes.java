@@ -18,7 +18,7 @@ public final class AnswerTimes {
    */
   public record Delays(double pauseMillis, double waitMillis) {}
 
-  /** In the order of their arrival. */
+  /** The answers in the order of their arrival. */
   private final List<Answer> answers = new ArrayList<>();
 
   /** Records an answer whose {@link #delays} do not matter. */
@@ -51,12 +51,18 @@ public final class AnswerTimes {
         fromNanos, toNanos, i -> i == 0 ? answers.get(0).at : answers.get(i - 1).at);
   }
 
-  /** The same for all pauses that end after a moment. */
+  /**
+   * Returns the longest time between two successive answers, among the pauses that end after a
+   * moment.
+   */
   public double longestPauseMillis(long fromNanos) {
     return longestPauseMillis(fromNanos, Long.MAX_VALUE);
   }
 
-  /** Of the requests that end in a period. The time in which no client asks does not count. */
+  /**
+   * Returns the delays of the requests that end in a period. The time in which no client asks does
+   * not count.
+   */
   public synchronized Delays delays(long fromNanos, long toNanos) {
     IntToLongFunction asked = i -> answers.get(i).asked;
     IntToLongFunction silent =

@@ -4,7 +4,7 @@ import picocli.CommandLine.Option;
 import vmft.machine.Architecture;
 import vmft.setup.Guests;
 
-/** For demos whose guest exists for both architectures. */
+/** The option {@code --arch} of demos whose guest exists for both architectures. */
 public final class ArchitectureOption {
   @Option(
       names = "--arch",

@@ -72,7 +72,7 @@ public abstract class Demo extends Subcommand {
   /** Everything that the run leaves behind. */
   protected Path folder;
 
-  /** For the choices of the thread that runs the demo. */
+  /** The random source for the choices of the thread that runs the demo. */
   protected Random random;
 
   /** Runs the demo; processes that it starts must have ended when this returns. */

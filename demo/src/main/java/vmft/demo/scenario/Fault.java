@@ -15,7 +15,7 @@ public enum Fault {
   FREEZE(
       "froze the primary (kill -STOP)",
       "the backup took over, and the old primary halted without a word"),
-  /** Not a failure but a planned one, as before maintenance. */
+  /** A planned hand-over, as before maintenance, instead of a failure. */
   HAND_OVER("asked the primary to hand over (vmft failover)", "the backup took over");
 
   private final String action;

@@ -22,7 +22,10 @@ import vmft.replica.Milestone;
  * The difference is taken once, at the fault, so a wall-clock step during a run does no harm.
  */
 public final class Incident {
-  /** Between busy hosts it takes up to 10 s to notice a silent failure. */
+  /**
+   * The time limit of a takeover. Between busy hosts, it takes up to 10 s to notice a silent
+   * failure.
+   */
   private static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(60);
 
   private final Fault fault;

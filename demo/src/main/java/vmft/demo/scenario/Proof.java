@@ -25,7 +25,9 @@ public final class Proof {
     check(problem.isEmpty(), claim, problem.isEmpty() ? evidence : problem);
   }
 
-  /** The same for a list of problems, of which the first counts. */
+  /**
+   * Adds a check that passes if there is no problem. Otherwise the first problem is its evidence.
+   */
   public void checkNo(List<?> problems, String claim, String evidence) {
     checkNo(problems.isEmpty() ? "" : problems.get(0).toString(), claim, evidence);
   }

@@ -77,7 +77,8 @@ public abstract class UdpClient implements ClientThreads.Connection {
   }
 
   /**
-   * The same through a published port, on a socket of this computer.
+   * Sends a request through a published port, on a socket of this computer, until a response is
+   * accepted.
    *
    * @param decode is empty for the answer to another request
    */

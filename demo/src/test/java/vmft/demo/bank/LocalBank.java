@@ -242,7 +242,7 @@ final class LocalBank implements AutoCloseable {
       failsFlushes = true;
     }
 
-    /** From now on it is a volume whose storage fails or hangs. */
+    /** Makes the volume's storage fail or hang from now on. */
     void fallSick() {
       sick = true;
     }

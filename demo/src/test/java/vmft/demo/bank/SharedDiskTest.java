@@ -53,7 +53,7 @@ class SharedDiskTest {
     assertThat(result.checks()).as("seed %d: %s", SEED, result.timeline()).allMatch(Check::passed);
   }
 
-  /** Its disk is copied first, while it is in use. */
+  /** The server's disk is copied first, while it is in use. */
   @Test
   void bankWaitsForAKilledDiskServerAndLosesNothing() throws Exception {
     try (Pair pair =

@@ -13,7 +13,7 @@ public final class WatchedPage implements AutoCloseable {
 
   private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  /** Null without a browser. */
+  /** The browser, or null on a computer without one. */
   private final Browser browser;
 
   private WatchedPage(Browser browser) {

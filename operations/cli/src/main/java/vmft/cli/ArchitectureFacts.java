@@ -40,7 +40,10 @@ record ArchitectureFacts(Optional<Processor> existing, Optional<String> obstacle
     return list.fleet().map(it -> of(it, name)).orElseGet(() -> of(LocalMachine.named(name)));
   }
 
-  /** For a guest that a later command starts. It replaces one of that name like a machine. */
+  /**
+   * Returns the facts for a guest that a later command starts. It replaces a guest of that name as
+   * it would a machine.
+   */
   static ArchitectureFacts ofGuest(Path place, TlsSettings tls, String name) {
     ArchitectureFacts machine = of(ListedHosts.machines(tls, note -> {}).list(), name);
     return new ArchitectureFacts(

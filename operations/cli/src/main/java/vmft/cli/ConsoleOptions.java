@@ -90,7 +90,7 @@ public final class ConsoleOptions {
     return new Console(out, queries, terminal, history, server, address);
   }
 
-  /** Unlike {@link System#out}, it reports errors. */
+  /** A stream to stdout that reports errors, unlike {@link System#out}. */
   private static final class Stdout extends FileOutputStream {
     Stdout() {
       super(FileDescriptor.out);

@@ -33,7 +33,7 @@ final class ConsoleTarget implements AutoCloseable {
   private final TlsSettings tls;
   private final List<HostAndPort> addresses;
 
-  /** Empty for fixed addresses. */
+  /** The machine whose replicas the hosts move, or empty for fixed addresses. */
   private final Optional<Checkup> machine;
 
   private final ExecutorService follower =
@@ -98,7 +98,7 @@ final class ConsoleTarget implements AutoCloseable {
     return attach(screen, ConsoleMessage.Attach.EVERYTHING);
   }
 
-  /** The same, without the output before an offset. */
+  /** Attaches to the console, without the output before an offset. The caller closes the result. */
   ConsoleClient attach(ConsoleScreen screen, long from) {
     ConsoleClient client = ConsoleClient.attach(sockets(addresses), tls, screen, from);
     if (screen.follows()) {

@@ -104,7 +104,9 @@ final class CopyCommand extends Subcommand {
             });
   }
 
-  /** Empty if the path stands for the content of a folder. */
+  /**
+   * Returns the last name in a path, which is empty if the path stands for the content of a folder.
+   */
   private static String nameOf(String path) {
     return path.replaceFirst("/+$", "").replaceFirst("(?s).*/", "").replaceFirst("^\\.\\.?$", "");
   }

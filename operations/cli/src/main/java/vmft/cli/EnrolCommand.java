@@ -161,7 +161,10 @@ abstract class EnrolCommand extends Subcommand {
     return !resolved.isUnresolved() && FreePorts.isFree(resolved);
   }
 
-  /** Only asks the routing table; no packet leaves. */
+  /**
+   * Returns this computer's address towards its peer. It only asks the routing table, and no packet
+   * leaves.
+   */
   private String ownAddress() throws IOException {
     try (DatagramSocket socket = new DatagramSocket()) {
       socket.connect(peer());

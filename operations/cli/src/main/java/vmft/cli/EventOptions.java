@@ -29,7 +29,7 @@ final class EventOptions {
   }
 
   /**
-   * Like {@link #watchStdin()}, for a command that can also forward stdin to a guest.
+   * Does what {@link #watchStdin()} does, for a command that can also forward stdin to a guest.
    *
    * @param records whether it has a trace, which a shutdown hook completes
    */
@@ -41,7 +41,9 @@ final class EventOptions {
     watchStdin(records ? System::exit : Runtime.getRuntime()::halt);
   }
 
-  /** With {@code --stop-with-stdin}, ends this process when its parent dies, however it dies. */
+  /**
+   * Ends this process when its parent dies, however it dies, if {@code --stop-with-stdin} is given.
+   */
   void watchStdin() {
     watchStdin(Runtime.getRuntime()::halt);
   }

@@ -31,7 +31,7 @@ import vmft.mail.GuestCommand;
       "  ${vmft} exec blog --service db -- pg_dump -U postgres >backup.sql"
     })
 final class ExecCommand extends Subcommand {
-  /** As if SIGPIPE had ended it. */
+  /** The exit code of a process that SIGPIPE has ended. */
   private static final int BROKEN_PIPE = 128 + 13;
 
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the machine.")
@@ -72,7 +72,10 @@ final class ExecCommand extends Subcommand {
     int run(GuestCommand.Route route, List<String> words) throws InterruptedException;
   }
 
-  /** For a process that does not have the user's input and output. */
+  /**
+   * Leaves the command to another runner, because this process does not have the user's input and
+   * output.
+   */
   void leaveTo(Runner other) {
     runner = other;
   }

@@ -43,7 +43,7 @@ final class ExploreCommand extends Subcommand {
   private static final long DEFAULT_RUNS = 1000;
   private static final long MAX_CAPTURE_BYTES = 64 << 20;
 
-  /** On the guest's clock. */
+  /** The time allowed for a boot, on the guest's clock. */
   private static final int BOOT_SECONDS = 600;
 
   @Mixin private MachineOptions options;

@@ -37,7 +37,7 @@ final class Foreground {
    */
   private static final Duration POLL = Duration.ofSeconds(2);
 
-  /** For the last output of a guest that has powered off. */
+  /** The time allowed for the last output of a guest that has powered off. */
   private static final Duration LAST_OUTPUT = Duration.ofSeconds(2);
 
   /** A guest that powers off within this time is too short-lived for a failover. */
@@ -316,7 +316,10 @@ final class Foreground {
     }
   }
 
-  /** In raw mode, a terminal needs a carriage return for a new line. A pipe gets none. */
+  /**
+   * Prints a line. A terminal in raw mode needs a carriage return before the new line, and a pipe
+   * gets none.
+   */
   private void print(String line) {
     err.print("vmft: " + line + (isRaw && Terminal.isTerminal(2) ? "\r\n" : "\n"));
     err.flush();

@@ -60,7 +60,7 @@ interface HostStart {
     return new UnderSystemd(TlsOptions.OF_HOST);
   }
 
-  /** For a clone, a tar and a container. */
+  /** Starts the service as a background process, for a clone, a tar and a container. */
   record InBackground(Path certs) implements HostStart {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     private static final long POLL_MILLIS = 50;

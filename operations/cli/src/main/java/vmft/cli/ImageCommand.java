@@ -35,7 +35,7 @@ final class ImageCommand extends Subcommand {
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the guest.")
   private String name;
 
-  /** As in {@code vmft image linux --name NAME}. */
+  /** The guest's name from the option, as in {@code vmft image linux --name NAME}. */
   @Option(names = "--name", hidden = true)
   private String otherName;
 

@@ -7,8 +7,8 @@ import java.util.List;
 /** Command lines for further vmft processes, run by the same JVM as this one. */
 public final class JavaCommand {
   /**
-   * For replicas. The heap has no limit, because it may hold the guest's kernel and initial file
-   * system. Little else lives for long, so a small young generation saves memory.
+   * The JVM options for replicas. The heap has no limit, because it may hold the guest's kernel and
+   * initial file system. Little else lives for long, so a small young generation saves memory.
    */
   public static final List<String> REPLICA = List.of("-Xms96m", "-Xmn32m");
 

@@ -42,7 +42,10 @@ abstract class LifecycleCommand extends Subcommand {
   abstract String change(Registry registry, String machine, Consumer<String> notes)
       throws IOException, InterruptedException;
 
-  /** The same for a machine of this computer, whose hosts run only while it does. */
+  /**
+   * Makes the change for a machine of this computer, whose hosts run only while it does, and
+   * returns one line.
+   */
   abstract String onThisComputer(LocalMachine machine) throws IOException, InterruptedException;
 
   boolean deletesData() {
@@ -93,7 +96,7 @@ abstract class LifecycleCommand extends Subcommand {
   static final class Stop extends LifecycleCommand {
     private static final long POLL_MILLIS = 200;
 
-    /** For the services of a machine without hosts to end. */
+    /** The time in which the services of a machine without hosts have to end. */
     private static final Duration PATIENCE = Duration.ofMinutes(10);
 
     @Option(

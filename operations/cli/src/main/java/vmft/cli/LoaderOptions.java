@@ -26,7 +26,7 @@ final class LoaderOptions {
           "For a disk as the guest: the name of its network card, such as ens18, enp1s0, eno1 or eth0 (default: the one in its settings, else ens3).")
   private String card;
 
-  /** Those that are given. */
+  /** Returns the settings for the options that are given. */
   Map<Setting, String> settings() {
     if (entry != null && !entry.matches("[\\w.+~()/-]{1,100}")) {
       throw VmftException.badInput(

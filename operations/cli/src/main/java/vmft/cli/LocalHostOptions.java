@@ -23,12 +23,12 @@ final class LocalHostOptions {
   @Mixin private TlsOptions tls;
   private List<String> typed = List.of();
 
-  /** Those of its last start. */
+  /** Returns the options of a machine's last start. */
   static LocalHostOptions of(LocalMachine machine) {
     return parse(machine.options());
   }
 
-  /** Those that a command names, or else those of the last start. */
+  /** Returns the options that a command names, or else those of the last start. */
   static LocalHostOptions of(LocalMachine machine, CommandSpec command) {
     List<String> given = HostCommand.replicaOptions(command);
     return given.isEmpty() && machine.keepsHosts() ? of(machine) : parse(given);
@@ -53,7 +53,10 @@ final class LocalHostOptions {
     return of(machine).tls.settings().withHostsIn(machine.folderOf(host));
   }
 
-  /** The same on the host that has the machine's current disk, memory or store. */
+  /**
+   * Returns how a command reaches the hosts, as if it were typed on the one that has the machine's
+   * current disk, memory or store.
+   */
   static TlsSettings tlsAtData(MachineRecord record, LocalMachine machine) {
     return tlsOn(
         record.currentCopies().stream().findFirst().map(Copy::host).orElse(record.holder().host()),

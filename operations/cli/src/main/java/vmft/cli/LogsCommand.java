@@ -72,7 +72,7 @@ final class LogsCommand extends Subcommand {
   private PrintStream stdout = System.out;
   private PrintStream stderr = System.err;
 
-  /** For a process that does not have the user's output. */
+  /** Prints on these streams, because this process does not have the user's output. */
   void printOn(PrintStream out, PrintStream err) {
     stdout = out;
     stderr = err;
@@ -114,7 +114,7 @@ final class LogsCommand extends Subcommand {
     return ExitStatus.OK.code();
   }
 
-  /** Empty if the machine has only its past to show. */
+  /** Returns the live replica, or empty if the machine has only its past to show. */
   private Optional<ReplicaReport> live(FoundMachine machine, KeptLogs kept) {
     try {
       return Optional.of(machine.live());

@@ -127,7 +127,7 @@ public final class MachineOptions {
 
   private GuestFolder folder;
 
-  /** Null unless the guest is a disk that has been copied. */
+  /** The disk that is the guest, or null unless such a disk has been copied. */
   private DiskGuest diskGuest;
 
   /** The name of a disk's machine, once the guest is the loader or none; else null. */
@@ -225,7 +225,7 @@ public final class MachineOptions {
     guest = null;
   }
 
-  /** Empty unless the guest has services. */
+  /** Returns what the guest says about its services, or empty unless it has some. */
   Optional<ServiceGuest> services() {
     Optional<ServiceGuest> found =
         unbuilt.or(
@@ -534,7 +534,7 @@ public final class MachineOptions {
     return new Machine(config().withCpu(Cpu.RV64GC), image(), devices.diskImage(), engines);
   }
 
-  /** For every connection of the machine. */
+  /** Returns the TLS settings for every connection of the machine. */
   TlsSettings tls() {
     return devices.tls();
   }

@@ -90,7 +90,7 @@ public final class Main implements Callable<Integer> {
 
   /** Adds subcommands to {@code vmft}; other modules register one with {@link ServiceLoader}. */
   public interface CommandProvider {
-    /** By name. */
+    /** Returns the commands by their name. */
     Map<String, Class<?>> commands();
   }
 

@@ -17,7 +17,7 @@ final class OldTlsOptions {
   @Option(names = "--tls-key", paramLabel = "FILE", hidden = true)
   private Path key;
 
-  /** Of those at the other end. */
+  /** The authorities of the certificates at the other end. */
   @Option(
       names = {"--tls-clients", "--tls-trust"},
       paramLabel = "FILE",
@@ -27,7 +27,7 @@ final class OldTlsOptions {
   @Option(names = "--tls", paramLabel = "USE", defaultValue = "REQUIRED", hidden = true)
   private Use use;
 
-  /** Of TLS, by the clients of a disk server. */
+  /** Whether the clients of a disk server have to use TLS. */
   private enum Use {
     REQUIRED,
     OPTIONAL

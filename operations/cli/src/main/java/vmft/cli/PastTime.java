@@ -25,7 +25,10 @@ final class PastTime implements ITypeConverter<Instant> {
     }
   }
 
-  /** Also takes a time span without a sign, seconds since 1970, a date, and a time with a zone. */
+  /**
+   * Parses a time as Docker does. That also allows a time span without a sign, seconds since 1970,
+   * a date, and a time with a zone.
+   */
   static Instant parseLikeDocker(String text, ZonedDateTime now) {
     if (text.matches("\\d{1,11}(\\.\\d{1,9})?")) {
       return Instant.ofEpochMilli(Math.round(Double.parseDouble(text) * 1000));

@@ -89,7 +89,10 @@ final class RelayedCommand {
     private final String name;
     private final String machine;
 
-    /** Null while the host serves. Its connections end with the process. */
+    /**
+     * The direct route to the guest, or null while the host serves. Its connections end with the
+     * process.
+     */
     private volatile GuestCommand.Route direct;
 
     Route(RelayClient host, String name, String machine) {

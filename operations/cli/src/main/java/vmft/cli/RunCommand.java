@@ -143,7 +143,7 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
   private boolean outputLost;
   private boolean hasServices;
 
-  /** Null without {@code --gdb}. */
+  /** The debugger, or null without {@code --gdb}. */
   private MachineDebugger debugger;
 
   /** Keeps other machines from recording into the trace; null for none. */
@@ -214,7 +214,10 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
     }
   }
 
-  /** After hosts were killed, only their arbiter knows which copy of the volume is current. */
+  /**
+   * Takes a machine's lock from its hosts. If they were killed, it asks their arbiter first, which
+   * alone knows which copy of the volume is current.
+   */
   private static FolderLock takeFromHosts(LocalMachine machine)
       throws IOException, InterruptedException {
     if (machine.state().equals(Optional.of(LocalMachine.State.STARTED))) {
@@ -318,7 +321,10 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
     }
   }
 
-  /** Under gdb, the guest stops and goes back in time, and its user is there to see a panic. */
+  /**
+   * Returns what happens to a dead guest, or empty under gdb. There the guest stops and goes back
+   * in time, and its user is there to see a panic.
+   */
   @Override
   public Optional<Cure> cure() {
     return gdb == null ? own.death.cureOr(Cure.POWER_OFF) : Optional.empty();
@@ -345,7 +351,7 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
     }
   }
 
-  /** With uplinks, the machine has a switch in this process. */
+  /** Connects the machine to its network. With uplinks, it has a switch in this process. */
   @Override
   public Network connect(Services services, NetworkInput input, TlsSettings tls, EventSink sink)
       throws InterruptedException {

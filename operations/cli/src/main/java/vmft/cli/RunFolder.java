@@ -44,7 +44,7 @@ public final class RunFolder {
     }
   }
 
-  /** For example {@code runs/demo-linux-20261217-153000}. */
+  /** Returns a folder for a command, such as {@code runs/demo-linux-20261217-153000}. */
   private static Path defaultFolder(CommandSpec command) {
     String name = command.qualifiedName("-").replaceFirst("^vmft-", "");
     String time =

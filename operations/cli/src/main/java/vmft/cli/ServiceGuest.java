@@ -21,7 +21,7 @@ import vmft.setup.GuestFolder;
  * @param ports as {@code --publish} takes them, unless an option names another network
  */
 record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<String> ports) {
-  /** Its file has only what is in use. */
+  /** The default volume. Its file has only what is in use. */
   private static final VolumeSetting USUAL_VOLUME =
       new VolumeSetting(VolumeSetting.ONLY_SIZE, 4L << 30);
 
@@ -34,7 +34,7 @@ record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<St
         application.ports().stream().map(Application.Port::publication).toList());
   }
 
-  /** Empty for other guests. */
+  /** Reads the guest in a folder. Returns empty if it has no services. */
   static Optional<ServiceGuest> in(Path folder) {
     if (!GuestFolder.isOne(folder)) {
       return Optional.empty();
@@ -97,7 +97,10 @@ record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<St
     }
   }
 
-  /** At its own address, everyone reaches the machine's ports. */
+  /**
+   * Refuses ports that are bound to one address, because everyone reaches the ports of a machine
+   * with its own address.
+   */
   void requireNoPrivatePorts() {
     ports.stream()
         .filter(it -> routed && it.matches("(?!0\\.0\\.0\\.0).*:.*:.*"))

@@ -449,7 +449,10 @@ final class ServiceOptions {
     return mounts;
   }
 
-  /** In the guest, this mistake would give a riddle. A missing program may come from a package. */
+  /**
+   * Refuses a program that is not executable, which would give an obscure error in the guest. A
+   * missing program may come from a package.
+   */
   private static void checkProgram(Path program) {
     if (!Files.isRegularFile(program)) {
       return;
@@ -481,7 +484,7 @@ final class ServiceOptions {
     private final PrintWriter out;
     private final long began = System.nanoTime();
 
-    /** Null until packing begins. */
+    /** The progress bar, or null until packing begins. */
     private DiskProgress bar;
 
     Screen(PrintWriter out) {

@@ -51,7 +51,7 @@ final class ServiceUpdate {
   private final UpArguments up;
   private final String name;
 
-  /** Empty if the machine has no hosts that run. */
+  /** The machine's arbiter, or empty if it has no hosts that run. */
   private final Optional<Registry> registry;
 
   private final boolean local;
@@ -137,7 +137,7 @@ final class ServiceUpdate {
     }
   }
 
-  /** Also sets {@link #next}. */
+  /** Returns the reasons for which the update needs a boot. It also sets {@link #next}. */
   private List<String> reasonsToBoot(Draft draft, RunningServices services) throws IOException {
     Blueprint present = services.blueprint();
     ServiceGuest guest = ServiceGuest.of(draft.application());

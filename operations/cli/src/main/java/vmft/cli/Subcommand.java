@@ -15,7 +15,10 @@ import vmft.core.VmftException;
 public abstract class Subcommand implements Callable<Integer> {
   @Spec protected CommandSpec spec;
 
-  /** For results. Like {@link #err}, it flushes at each {@code println} and {@code printf}. */
+  /**
+   * Returns the writer for results. Like {@link #err}, it flushes at each {@code println} and
+   * {@code printf}.
+   */
   protected final PrintWriter out() {
     return spec.commandLine().getOut();
   }

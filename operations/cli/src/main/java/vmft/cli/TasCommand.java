@@ -62,7 +62,7 @@ final class TasCommand extends Subcommand {
     }
   }
 
-  /** For example "t1 is up; waiting for one more replica (t2 or t3)." */
+  /** Returns a line such as "t1 is up; waiting for one more replica (t2 or t3)." */
   static String waiting(ArbiterGroup group, String id) {
     List<String> others =
         group.members().stream()

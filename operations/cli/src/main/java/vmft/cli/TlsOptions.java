@@ -32,7 +32,7 @@ public final class TlsOptions {
 
   private TlsSettings settings;
 
-  /** Without any option. */
+  /** Returns the settings that apply without any option. */
   public static TlsSettings usual() {
     return new TlsOptions().settings();
   }
@@ -53,7 +53,10 @@ public final class TlsOptions {
     return settings;
   }
 
-  /** For a process of a local host, whose list is not beside the certificate. */
+  /**
+   * Takes the list of hosts from a folder, for a process of a local host, whose list is not beside
+   * the certificate.
+   */
   void useHostsIn(Path list) {
     settings = settings().withHostsIn(list);
   }

@@ -188,7 +188,7 @@ record UpArguments(
   }
 
   /**
-   * Without other hosts, this computer has three of its own.
+   * Runs the machine on this computer, which has three hosts of its own if there are no others.
    *
    * @param anotherOne whether a guest that keeps nothing gets a new machine if one has its name
    */

@@ -170,7 +170,10 @@ final class UpOptions {
   /** Whether the machine has an address of its own already. */
   private boolean hasAddress;
 
-  /** Only checks the text: the address that it leaves out depends on the hosts. */
+  /**
+   * Checks a publication, and leaves it as text, because the address that it leaves out depends on
+   * the hosts.
+   */
   static final class PublicationConverter implements ITypeConverter<String> {
     @Override
     public String convert(String text) {
@@ -240,12 +243,18 @@ final class UpOptions {
         && !network.hasNetwork();
   }
 
-  /** Before {@link #order}: the ports of a Compose file must not replace the machine's address. */
+  /**
+   * Keeps the ports of a Compose file from replacing the machine's address. Call it before {@link
+   * #order}.
+   */
   void keepAddressOf(Blueprint machine) {
     hasAddress = machine.sharesCard();
   }
 
-  /** After {@link #order}, which adds the ports of the guest. */
+  /**
+   * Refuses ports that belong to the hosts. Call it after {@link #order}, which adds the ports of
+   * the guest.
+   */
   void refusePortsOf(Hosts hosts) {
     for (Publication port : ports) {
       if (port.protocol() != Publication.Protocol.UDP && Ports.isOfHosts(port.port(), hosts)) {

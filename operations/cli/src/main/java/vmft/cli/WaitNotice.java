@@ -21,7 +21,8 @@ final class WaitNotice {
   private static final int STDERR = 2;
 
   /**
-   * By a pattern of the command line. Servers, consoles and commands with a progress bar need none.
+   * What a command is doing, by a pattern of its command line. Servers, consoles and commands with
+   * a progress bar need no notice.
    */
   private static final Map<String, String> ACTIVITIES =
       Map.of(

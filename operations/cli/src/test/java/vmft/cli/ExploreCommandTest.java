@@ -61,7 +61,10 @@ class ExploreCommandTest {
         .isEqualTo(events("one"));
   }
 
-  /** Without the last digest, which includes the date of power-on. */
+  /**
+   * Returns a trace's entries without its digests, because the last one includes the date of
+   * power-on.
+   */
   private List<LogEntry> events(String trace) throws IOException {
     return Recordings.entries(folder.resolve(trace)).stream()
         .filter(entry -> !(entry instanceof LogEntry.StateDigested))

@@ -296,7 +296,7 @@ class InspectCommandsTest {
         TestGuests.path("hello"), DigestSchedule.every(10_000), folder.resolve("hello"));
   }
 
-  /** The same entries under a header with another engine. */
+  /** Copies a trace's entries under a header with another engine. */
   private static Path rewritten(Path trace, Path to, String engine) {
     try {
       TraceHeader header = Recordings.headerOf(trace);

@@ -160,7 +160,7 @@ class MachineDebuggerTest {
     assertThat(machine.get(30, TimeUnit.SECONDS)).isEqualTo(7);
   }
 
-  /** As MIT's grader does. The copy is created only when the guest stops. */
+  /** MIT's grader begins like this. The copy is created only when the guest stops. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void clientThatBeginsWithContinueCanGoBack(boolean interrupts) throws Exception {

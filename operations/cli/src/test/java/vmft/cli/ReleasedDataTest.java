@@ -97,7 +97,10 @@ class ReleasedDataTest {
     assertThat(harts == 1 || result.get("endedInOrder").asBoolean()).isTrue();
   }
 
-  /** Their boards and engines are today's. A home without {@code tools/release} has no other. */
+  /**
+   * These releases have today's boards and engines. A home without {@code tools/release} has no
+   * other.
+   */
   @ParameterizedTest
   @CsvSource({
     "V9120E5E7, clock, 1",

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class JvmOptionsTest {
   private static final Path LAUNCHER = Path.of("../../tools/launcher");
 
-  /** Of vmft, its libraries and the JDK, such as {@code java/lang/String}. */
+  /** The classes of vmft, its libraries and the JDK, such as {@code java/lang/String}. */
   private static final List<String> CLASSES = new ArrayList<>();
 
   @BeforeAll

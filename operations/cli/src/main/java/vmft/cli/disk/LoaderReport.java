@@ -57,7 +57,10 @@ public record LoaderReport(List<String> lines) {
     return all(word).stream().findFirst();
   }
 
-  /** Empty if the system expects no name, or one that the board cannot give. */
+  /**
+   * Returns the card's name that the system expects. It is empty if it expects none, or one that
+   * the board cannot give.
+   */
   public Optional<CardName> card() {
     return first("card").filter(CardName::isPossible).map(CardName::new);
   }

@@ -14,7 +14,7 @@ final class QemuConsole {
   private static final String STDIO = "stdio";
   private static final String NOWHERE = "file:/dev/null";
 
-  /** By id: {@link #STDIO}, or {@code file:} and a path. */
+  /** The character devices by their id: {@link #STDIO}, or {@code file:} and a path. */
   private final Map<String, String> devices = new HashMap<>();
 
   private final List<String> monitors = new ArrayList<>();

@@ -45,8 +45,8 @@ public final class QemuTranslation {
       Set.of("i m a f d c s u g zicsr zifencei zicntr zihpm mmu pmp sv39 sv48".split(" "));
 
   /**
-   * Of those, what test runners switch off because their programs stay in machine mode and never
-   * set it up. "g" is only an abbreviation of other letters.
+   * The features that test runners switch off, because their programs stay in machine mode and
+   * never set them up. "g" is only an abbreviation of other letters.
    */
   private static final Set<String> UNUSED = Set.of("mmu", "pmp", "s", "u", "g");
 
@@ -62,7 +62,7 @@ public final class QemuTranslation {
   private final List<Kind> slots =
       new ArrayList<>(Collections.nCopies(VirtioSlots.COUNT, Kind.NONE));
 
-  /** As {@code vmft run} takes them, by slot. */
+  /** The disks by their slot, as {@code vmft run} takes them. */
   private final SortedMap<Integer, String> disks = new TreeMap<>();
 
   private final List<QemuValue> devices = new ArrayList<>();

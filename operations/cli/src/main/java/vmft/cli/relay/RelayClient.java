@@ -17,7 +17,10 @@ public record RelayClient(String fingerprint) {
     return "-" + Integer.toHexString(fingerprint.hashCode());
   }
 
-  /** Empty if no host runs, or if it declines, ends or freezes. */
+  /**
+   * Sends a request to a host, and returns its answer. That is empty if no host runs, or if it
+   * declines, ends or freezes.
+   */
   public Optional<Parcel> ask(Parcel request) {
     List<String> words = new ArrayList<>(List.of(fingerprint));
     words.addAll(request.words());

@@ -38,7 +38,10 @@ public final class TerminalQueries {
   /** An escape sequence whose end has not been seen yet. */
   private final ByteArrayOutputStream sequence = new ByteArrayOutputStream();
 
-  /** Null unless stdout is a terminal: files and pipes get the guest's output unchanged. */
+  /**
+   * Returns a filter, or null unless stdout is a terminal. Files and pipes get the guest's output
+   * unchanged.
+   */
   public static TerminalQueries filterForStdout() {
     return Terminal.isTerminal(STDOUT) ? new TerminalQueries() : null;
   }
