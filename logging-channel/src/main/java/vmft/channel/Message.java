@@ -69,7 +69,7 @@ public sealed interface Message {
       long silenceCap,
       Peer sender)
       implements Message {
-    /** Without a cap or a name. */
+    /** Creates a message without a cap or a name. */
     public Hello(MachineIdentity identity, long longestSilence, String arbiter, boolean takesOver) {
       this(identity, longestSilence, arbiter, takesOver, 0, Peer.UNNAMED);
     }
@@ -87,7 +87,7 @@ public sealed interface Message {
    * @param knowsWallClock whether it can replay {@link vmft.log.LogEntry.WallClockSet}
    */
   record Welcome(long silenceCap, boolean knowsWallClock) implements Message {
-    /** Without a cap. */
+    /** Creates a message without a cap. */
     public Welcome() {
       this(0, true);
     }
@@ -119,7 +119,7 @@ public sealed interface Message {
       byte[] consoleOutput,
       List<ByteRange> changedOnDisk)
       implements Message {
-    /** So that the message fits into a frame. */
+    /** The most ranges, so that the message fits into a frame. */
     public static final int MAX_DISK_RANGES = 8192;
 
     public Snapshot {
@@ -207,7 +207,7 @@ public sealed interface Message {
       long guestTicks,
       LogPosition commonEnd)
       implements Message {
-    /** For the only backup. */
+    /** Creates a batch for the only backup. */
     public Batch(
         LogPosition first,
         int entryCount,
@@ -259,7 +259,7 @@ public sealed interface Message {
       return contact != Contact.NONE;
     }
 
-    /** From a backup without a store. */
+    /** Creates the message of a backup without a store. */
     public Acknowledgement(
         LogPosition receivedEnd,
         long executedCount,
@@ -275,7 +275,7 @@ public sealed interface Message {
           receivedEnd);
     }
 
-    /** From a backup that does not report its silence limit. */
+    /** Creates the message of a backup that does not report its silence limit. */
     public Acknowledgement(
         LogPosition receivedEnd, long executedCount, boolean networkConnected, String obstacle) {
       this(receivedEnd, executedCount, networkConnected, obstacle, 0);

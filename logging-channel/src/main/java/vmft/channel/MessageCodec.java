@@ -36,7 +36,7 @@ public final class MessageCodec {
   /** An entry has at least a type and an instruction count. */
   private static final int MIN_ENTRY_BYTES = 2;
 
-  /** By their codes in an acknowledgement. */
+  /** The kinds of contact, by their codes in an acknowledgement. */
   private static final List<Contact> CONTACTS =
       List.of(Contact.UNKNOWN, Contact.UNPROVEN, Contact.NO_HOST, Contact.NO_ROUTER, Contact.FULL);
 

@@ -13,7 +13,7 @@ import vmft.replay.Output;
 public sealed interface Action {
   /** Send a message over a logging channel. */
   record Send(ReplicaId channel, Message message) implements Action {
-    /** To the primary. */
+    /** Creates the action for a message to the primary. */
     public Send(Message message) {
       this(ReplicaId.NONE, message);
     }

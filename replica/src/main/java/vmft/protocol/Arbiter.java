@@ -23,7 +23,7 @@ final class Arbiter {
   private final long pause;
   private final long pauseAfterFailure;
 
-  /** In the form of {@code --tas}; empty if the machine has never had a backup. */
+  /** The servers in the form of {@code --tas}; empty if the machine has never had a backup. */
   private String servers = "";
 
   /** The servers before the last {@link #use}. */
@@ -149,7 +149,7 @@ final class Arbiter {
     return servers.isEmpty() || answers && answeredAt >= time;
   }
 
-  /** For how long no majority has answered. */
+  /** Returns for how long no majority has answered. */
   long silence(long now) {
     return answers() ? 0 : now - silentSince;
   }

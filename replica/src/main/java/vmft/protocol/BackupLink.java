@@ -26,19 +26,24 @@ import vmft.protocol.FailureDetector.Suspicion;
  * life, and how far it is behind.
  */
 final class BackupLink {
-  /** Much longer than a busy host needs to compare two configurations. */
+  /** The timeout of the pairing. A busy host needs far less to compare two configurations. */
   private static final long PAIRING_TIMEOUT = TimeUnit.SECONDS.toNanos(30);
 
   /** Clients hardly notice a takeover that is this much longer. */
   private static final long MAX_LAG_TO_BEGIN = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** Above the lag at which {@link Throttle} begins, so that it acts first. */
+  /**
+   * The most lag while clients wait for flushes. {@link Throttle} begins below it, and so acts
+   * first.
+   */
   private static final long MAX_LAG_FOR_CLIENTS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** Longer than a flush takes on a healthy disk. */
+  /** The lag from which clients notice their wait for a flush. A healthy disk needs less. */
   private static final long MAX_FLUSH_LAG = TimeUnit.SECONDS.toNanos(1);
 
-  /** Longer than a healthy backup waits for its disk. */
+  /**
+   * The standstill from which a replay counts as stuck. A healthy backup waits less for its disk.
+   */
   private static final long MAX_STANDSTILL = TimeUnit.SECONDS.toNanos(10);
 
   /** A longer time between two turns means that this process itself stood still. */
@@ -58,7 +63,7 @@ final class BackupLink {
 
   private final Peer peer;
 
-  /** In the term in which the channel was opened. */
+  /** The machine, with the term in which the channel was opened. */
   private final MachineIdentity identity;
 
   /** Whether it takes the machine over, and gets further snapshots instead of the log. */
@@ -116,7 +121,7 @@ final class BackupLink {
 
   private long executed;
 
-  /** For how long the backup has executed nothing although it could. */
+  /** The time for which the backup has executed nothing although it could. */
   private long standstill;
 
   private long lastTurnAt;
@@ -125,7 +130,7 @@ final class BackupLink {
 
   private long obstacleSince;
 
-  /** As the backup last reported it, in nanoseconds; 0 if it does not. */
+  /** The backup's silence limit as it last reported it, in nanoseconds; 0 if it does not. */
   private long silenceLimit;
 
   /** The backup has received the log at least up to this count. */
@@ -356,7 +361,7 @@ final class BackupLink {
     return true;
   }
 
-  /** For how long the oldest unacknowledged batch has waited, in nanoseconds. */
+  /** Returns for how long the oldest unacknowledged batch has waited, in nanoseconds. */
   private long delay(long now) {
     return unacknowledged.isEmpty() ? 0 : now - unacknowledged.peekFirst().sentAt();
   }
@@ -515,7 +520,7 @@ final class BackupLink {
         id().text(), peer.host(), obstacle() == Obstacle.NONE, lateness.pace(), reach.isCutOff());
   }
 
-  /** As far as this backup is concerned, outputs with entries before this position may leave. */
+  /** Returns the position before which outputs may leave, as far as this backup is concerned. */
   LogPosition storedEnd() {
     return storedEnd;
   }

@@ -22,8 +22,9 @@ final class BackupReach {
   private static final int CUT_OFF_LIMITS = 5;
 
   /**
-   * Longer than the backup needs to notice that the disk's server is gone. It must not take the
-   * machine over when that returns without power: only the primary can repeat what it has lost.
+   * The time for which only the backup must reach the disk. The backup needs less to notice that
+   * the disk's server is gone. It must not take the machine over when that returns without power:
+   * only the primary can repeat what it has lost.
    */
   private static final long DISK_LIMIT = TimeUnit.SECONDS.toNanos(40);
 

@@ -18,7 +18,7 @@ import vmft.log.LogPosition;
  * outputs wait for all of them, and only a won claim removes one.
  */
 final class Backups implements Iterable<BackupLink> {
-  /** Below this share of its CPU, clients notice that the guest is slowed down. */
+  /** The share of its CPU below which clients notice that the guest is slowed down. */
   private static final double SLOWED = 0.5;
 
   private final LiveProtocol live;

@@ -93,7 +93,8 @@ final class FailureDetector {
   }
 
   /**
-   * From when a signal counts as missing. The grace period never extends a silence past the cap.
+   * Returns the time from which a signal counts as missing. The grace period never extends a
+   * silence past the cap.
    */
   private long missingSince(Signal signal, long limit) {
     long heard = lastHeard.get(signal);

@@ -291,8 +291,8 @@ public final class FollowerProtocol extends ReplicaProtocol {
   // ---- the duty cycle --------------------------------------------------------------------------
 
   /**
-   * Once per turn, after messages and before the guest runs, so that acknowledgements never wait
-   * for the guest.
+   * Does what is due once per turn, after messages and before the guest runs, so that
+   * acknowledgements never wait for the guest.
    *
    * @param count instructions retired
    */
@@ -304,7 +304,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
   }
 
   /**
-   * Once per turn, after the guest has run.
+   * Does what is due once per turn, after the guest has run.
    *
    * @param now from before the guest ran
    * @param count instructions retired

@@ -26,7 +26,7 @@ abstract sealed class FollowerState permits Unpaired, WithPrimary, FollowerEnded
   /** The other replica is dead or useless. */
   void suspect(String why) {}
 
-  /** From the backup that this replica's claim keeps. */
+  /** Handles a message from the backup that this replica's claim keeps. */
   void onHeirMessage(Message message, long now) {}
 
   void onHeirClosed(String reason) {}

@@ -7,7 +7,9 @@ import vmft.channel.Message.HandOver;
 
 /** The successor has the whole log and may take over. The guest is paused. */
 final class HandingOver extends WithBackup {
-  /** Much longer than a backup that is close behind needs to win the next term. */
+  /**
+   * The timeout of a hand-over. A backup that is close behind needs far less to win the next term.
+   */
   static final long TIMEOUT = TimeUnit.SECONDS.toNanos(3);
 
   static final String NOT_TAKEN_OVER = "the other replica has not taken over within 3 s";

@@ -5,7 +5,10 @@ import java.util.Deque;
 
 /** Measures how long ago the primary stood where the backup stands now (paper §3.2). */
 final class LagMeter {
-  /** About five seconds of batches. A longer lag is reported as that long. */
+  /**
+   * The most marks, which cover about five seconds of batches. A longer lag is reported as that
+   * long.
+   */
   private static final int MAX_MARKS = 1024;
 
   private record Mark(long horizon, long at) {}

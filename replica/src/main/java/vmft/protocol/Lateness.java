@@ -26,7 +26,7 @@ final class Lateness {
   private static final int RECENT_SECONDS = 5;
   private static final int JUDGED_SECONDS = 20;
 
-  /** More than a new process needs to warm up. */
+  /** The bad seconds from which a backup counts as slow. A new process needs fewer to warm up. */
   private static final int SLOW_SECONDS = 15;
 
   /** The shortest silence that counts as an outage. */

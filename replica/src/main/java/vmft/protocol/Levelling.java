@@ -15,8 +15,8 @@ import vmft.log.LogPosition;
  */
 abstract sealed class Levelling extends Receiving permits AwaitingHeir, Rejoining {
   /**
-   * For each step. Clients wait meanwhile, and a backup that is alive needs a claim and a
-   * connection.
+   * The timeout of each step. Clients wait meanwhile, and a backup that is alive needs a claim and
+   * a connection.
    */
   static final long TIMEOUT = TimeUnit.SECONDS.toNanos(3);
 

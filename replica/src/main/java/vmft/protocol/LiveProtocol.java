@@ -497,7 +497,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   // ---- the duty cycle --------------------------------------------------------------------------
 
-  /** Once per turn, before the guest runs. */
+  /** Does what is due once per turn, before the guest runs. */
   public void onTick(long now) {
     advance(now);
     current.onTick(now);
@@ -515,7 +515,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   }
 
   /**
-   * Once per turn, after the guest has run: sends what is due.
+   * Sends what is due, once per turn after the guest has run.
    *
    * @param now from before the guest ran
    * @param count where the guest stands
@@ -709,7 +709,10 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     return worst(BackupLink::acknowledgedAfter);
   }
 
-  /** Of the backups that protect the machine, or else of the one that joins it. */
+  /**
+   * Returns the worst figure of the backups that protect the machine, or else of the one that joins
+   * it.
+   */
   private long worst(ToLongFunction<BackupLink> figure) {
     return current instanceof Primary
         ? backups.max(figure)

@@ -29,7 +29,10 @@ final class Newcomer {
   private final LiveProtocol live;
   private final Shared shared;
 
-  /** Only a machine without a backup adopts the arbiter that a new one names. */
+  /**
+   * Whether the machine has adopted the arbiter that this backup names. Only one without a backup
+   * does.
+   */
   private final boolean choseArbiter;
 
   /** Where its log begins. */
@@ -153,7 +156,10 @@ final class Newcomer {
     }
   }
 
-  /** From then on each replica needs the arbiter to continue without the other. */
+  /**
+   * Whether protection may begin. From then on each replica needs the arbiter to continue without
+   * the other.
+   */
   private boolean mayBeginProtection() {
     return shared.arbiter().answers()
         && backup.obstacle() == Obstacle.NONE

@@ -20,7 +20,10 @@ import vmft.protocol.ProtocolSettings.Silence;
  * acknowledgement accompany only every third or fourth heartbeat.
  */
 final class Patience {
-  /** On a host that gets busy, each silence may be a few times longer than those before. */
+  /**
+   * The factor between the longest silence so far and the limit. On a host that gets busy, each
+   * silence may be a few times longer than those before.
+   */
   private static final int MARGIN = 4;
 
   /** The margin still covers a stall that recurs within two half-lives. */

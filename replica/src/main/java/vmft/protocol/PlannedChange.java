@@ -31,10 +31,15 @@ record PlannedChange(Kind kind, BackupLink backup, String why, boolean servesNob
     DISMISS
   }
 
-  /** With the time that the backup then has for its claim, a change takes five seconds at most. */
+  /**
+   * The timeout of a change. With the time that the backup then has for its claim, it takes five
+   * seconds at most.
+   */
   private static final long LIMIT = TimeUnit.SECONDS.toNanos(2);
 
-  /** Enough to replay what fits into the buffers. */
+  /**
+   * The timeout if the primary serves no client. It suffices to replay what fits into the buffers.
+   */
   private static final long LIMIT_IF_USELESS = TimeUnit.SECONDS.toNanos(30);
 
   /** The guest is paused while the backup replays the rest of the log. */

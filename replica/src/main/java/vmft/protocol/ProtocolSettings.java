@@ -85,9 +85,9 @@ public record ProtocolSettings(
   public static final long DEFAULT_DIGEST_EVERY = 1_000_000;
 
   /**
-   * Only a frozen or disconnected host is detected by silence; the death of a process breaks its
-   * connections at once. Shorter limits would gain little, because clients retry every few hundred
-   * milliseconds.
+   * The default silence limit. Only a frozen or disconnected host is detected by silence; the death
+   * of a process breaks its connections at once. Shorter limits would gain little, because clients
+   * retry every few hundred milliseconds.
    */
   public static final int DEFAULT_SILENCE_MILLIS = 500;
 

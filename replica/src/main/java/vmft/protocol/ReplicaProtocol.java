@@ -255,7 +255,7 @@ public abstract sealed class ReplicaProtocol permits LiveProtocol, FollowerProto
     return contact;
   }
 
-  /** Not if the machine has no network. */
+  /** Whether this replica has lost its network; false if the machine has none. */
   final boolean hasLostNetwork() {
     return everConnected && !networkConnected();
   }

@@ -22,7 +22,7 @@ public record Roster(
     String slowHost) {
   public static final int MAX_BACKUPS = 2;
 
-  /** Of a replica whose release does not say. */
+  /** The roster of a replica whose release reports none. */
   public static final Roster UNKNOWN = new Roster("", "", List.of(), false, Second.UNSUPPORTED, "");
 
   /** Any field may be missing in a report. */

@@ -13,7 +13,7 @@ import vmft.channel.ReplicaId;
 public record TermHolder(long term, Peer replica, ReplicaId heir, Optional<HostAndPort> address) {
   private static final String HEIR = ";heir=";
 
-  /** By how much {@link #naming} can lengthen a claim. */
+  /** The most bytes that {@link #naming} adds to a claim. */
   public static final int HEIR_BYTES = HEIR.length() + ReplicaId.MAX_LENGTH;
 
   /** Takes any text, because any host can write it. */

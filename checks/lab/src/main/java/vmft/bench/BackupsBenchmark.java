@@ -17,7 +17,7 @@ record BackupsBenchmark(Lineup lineup, Path guest) {
   private static final int PINGS_PER_TURN = 500;
   private static final int TURNS_PER_REPETITION = 10;
 
-  /** Until then Java's compilers take a large share of the time. */
+  /** The turns before the measurement. Java's compilers take a large share of their time. */
   private static final int WARM_UP_TURNS = 40;
 
   private static final Setup ONE = new Setup(Lineup.VMFT, false);

@@ -204,7 +204,7 @@ public final class BenchCommand extends Subcommand {
   @Option(names = "--json", description = "Print the results as JSON.")
   private boolean json;
 
-  /** For the launcher, before it builds guests. */
+  /** Whether only to check the options. The launcher asks for that before it builds guests. */
   @Option(names = "--check-options", hidden = true)
   private boolean checkOptions;
 

@@ -94,7 +94,7 @@ record CostBenchmark(Lineup lineup, String contender, Architecture architecture)
     add(what + ", memory", "MiB", cost.mebibytes());
   }
 
-  /** Of all that this process has started. */
+  /** Returns the CPU time of all processes that this one has started. */
   private static double cpuSeconds() {
     ProcessHandle self = ProcessHandle.current();
     return Proc.childrenCpuSeconds(self) + Proc.cpuSeconds(self.descendants().toList());
@@ -137,7 +137,7 @@ record CostBenchmark(Lineup lineup, String contender, Architecture architecture)
     return all;
   }
 
-  /** In seconds; 0 until it has happened. */
+  /** The times of one start, in seconds. Each is 0 until its step has happened. */
   private static final class Start {
     double answer;
     double protection;

@@ -134,7 +134,7 @@ final class DurableBenchmark {
     return bytes / 1e6 / time.toSeconds() * SECONDS_PER_HOUR;
   }
 
-  /** In whole pages, as the disk gets them. */
+  /** Returns the bytes that a replica has written, in whole pages as the disk gets them. */
   private static long written(long replica) {
     return Proc.number(replica, "io", "write_bytes");
   }

@@ -25,7 +25,7 @@ record Guest(
    * @param to prefix of the console line that ends it
    */
   record Phase(String name, String from, String to) {
-    /** From the start of the process to the guest's first process. */
+    /** The phase from the start of the process to the guest's first process. */
     static final Phase BOOT = new Phase("boot", "", "vmft: init");
 
     static Phase workload(String name) {

@@ -13,7 +13,10 @@ import java.util.stream.Stream;
  * @param folder of the thread in {@code /proc}
  */
 record GuestThread(Path folder) {
-  /** In place of a name: all threads of the process, and the children that it has waited for. */
+  /**
+   * The name that stands for all threads of the process, and for the children that it has waited
+   * for.
+   */
   static final String ALL = "*";
 
   /** The first thread whose name contains {@code name}. */

@@ -24,7 +24,7 @@ import vmft.store.StoreFolder;
 record LatencyBenchmark(Workbench bench, Path guest, int warmUp, int samples) {
   private static final int PER_TURN = 100;
 
-  /** About the log of one ping. */
+  /** The size of a record, which is about the log of one ping. */
   private static final int RECORD_BYTES = 200;
 
   /** A disk that syncs without a pause is faster than one that waits for the next request. */

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 
 /** What Linux tells about processes; see proc(5). A process that has ended has nothing to tell. */
 public final class Proc {
-  /** In place of a time: the thread or process has ended, or has not begun. */
+  /** The time of a thread or process that has ended, or has not begun. */
   static final long GONE = -1;
 
   private static final long NANOS_PER_TICK = 10_000_000;
@@ -48,7 +48,7 @@ public final class Proc {
     return processes.stream().mapToDouble(it -> seconds(it, OWN_TIME)).sum();
   }
 
-  /** Of those that have ended. */
+  /** Returns the CPU time of the children that have ended. */
   static double childrenCpuSeconds(ProcessHandle parent) {
     return seconds(parent, CHILDREN_TIME);
   }

@@ -35,7 +35,7 @@ final class ProgramsBenchmark {
   private final List<String> names;
   private final List<String> machines;
 
-  /** By program: the checksum of its first run. */
+  /** The checksum of each program's first run. */
   private final Map<String, String> checksums = new HashMap<>();
 
   /**

@@ -32,7 +32,7 @@ import vmft.setup.GuestFolder;
  */
 record ServiceBenchmark(
     Lineup lineup, Service service, Map<Architecture, NativePackages> packages) {
-  /** With {@code --only}, this leaves out the machines without a backup. */
+  /** The word of {@code --only} that leaves out the machines without a backup. */
   static final String ONLY_PROTECTED = "protected";
 
   /** This one also leaves out those with a published port. It needs a lab. */

@@ -33,13 +33,16 @@ record TakeoverBenchmark(Lineup lineup, Path guest, List<String> parts) {
 
   private static final long BETWEEN_PINGS_MILLIS = 3;
 
-  /** As long as TCP waits. The switch keeps a ping for the new primary, so few get lost. */
+  /**
+   * The timeout after which a ping is repeated, which is that of TCP. The switch keeps a ping for
+   * the new primary, so few get lost.
+   */
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
   /** Short, so that the figure is the machine's pause and not the client's patience. */
   private static final Duration RETRY_DATAGRAM_AFTER = Duration.ofMillis(10);
 
-  /** Until then, a host whose standby process has become a replica starts the next one. */
+  /** The time in which a host replaces a standby process that has become a replica. */
   private static final int SETTLE_SECONDS = 16;
 
   private static final int QUIET_SECONDS = 3;
@@ -49,7 +52,7 @@ record TakeoverBenchmark(Lineup lineup, Path guest, List<String> parts) {
 
   private static final int KV_PORT = 7000;
 
-  /** Of the primary's whole host. A silent one has frozen or lost power. */
+  /** A failure of the primary's whole host. A silent one has frozen or lost power. */
   private enum HostFailure {
     SILENCE("freeze", "the host falls silent instead"),
     SILENCE_OF_LEADER("freeze-leader", "the silent host led the arbiter"),

@@ -8,7 +8,7 @@ import vmft.cluster.ClusterException;
 
 /** What a contender has printed, and what it had cost by each line. */
 record Transcript(String contender, List<Line> lines) {
-  /** From this line on, a guest only reports its shutdown. */
+  /** The line after which a guest only reports its shutdown. */
   private static final String END = "vmft: ended with ";
 
   record Line(String text, Lap reading) {}

@@ -23,7 +23,9 @@ import vmft.setup.GuestFolder;
 record VolumeBenchmark(Lineup lineup, Architecture architecture, GuestFolder linux, int factor) {
   static final List<String> PARTS = List.of("alone", "protected");
 
-  /** Of each machine. A phase lasts under a second, so single rounds differ by a third. */
+  /**
+   * The rounds of each machine. A phase lasts under a second, so single rounds differ by a third.
+   */
   private static final int ROUNDS = 5;
 
   private static final int DISK_MIB = 64;

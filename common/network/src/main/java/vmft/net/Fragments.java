@@ -20,7 +20,7 @@ public final class Fragments {
   /** A guest sends the fragments of a packet together, so older ones have lost a fragment. */
   static final int MAX_UNFINISHED = 32;
 
-  /** Shorter than a guest needs to use an identification again. */
+  /** How long fragments are kept. A guest needs longer to use an identification again. */
   private static final long MAX_AGE_MILLIS = 10_000;
 
   private static final int IP = EthernetFrame.HEADER_BYTES;

@@ -29,12 +29,14 @@ public final class GatewayPort {
 
   private static final long MAX_REPEAT_MILLIS = 5_000;
 
-  /** As many as the guest's subnet has. */
+  /** The size of the tables, which is that of the guest's subnet. */
   private static final int MAX_ADDRESSES = 256;
 
   private final boolean mayHaveNeighbours;
 
-  /** For addresses of the guest's subnet, whether they are beyond the gateway or on the switch. */
+  /**
+   * Whether each known address of the guest's subnet is beyond the gateway, and not on the switch.
+   */
   private final Map<Ipv4Address, Boolean> beyond = LruTable.of(MAX_ADDRESSES);
 
   private final Map<Ipv4Address, Long> askedAtMillis = LruTable.of(MAX_ADDRESSES);

@@ -14,7 +14,7 @@ import vmft.packet.TcpSegment;
  * full one last, and gets its acknowledgement at once.
  */
 public final class LateAcks {
-  /** Half of the window with which Linux begins, so that the next answer finds room. */
+  /** The longest answer. It takes half of Linux's first window, so that the next one finds room. */
   private static final int MAX_BYTES = 7000;
 
   /** A full segment has at least so much data, also with options and inside a tunnel. */

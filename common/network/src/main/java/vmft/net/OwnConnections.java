@@ -13,13 +13,16 @@ import vmft.packet.TcpSegment;
  * thread-safe.
  */
 public final class OwnConnections {
-  /** More than the gateway's send buffer, so no acknowledgement that matters lags further. */
+  /** The most that an acknowledgement may lag, in bytes. The gateway's send buffer is smaller. */
   private static final int MAX_IN_FLIGHT = 4 << 20;
 
   /** The kernel finishes a connection after its socket is closed. Enough for an outage. */
   private static final int MAX_CLOSED = 16_384;
 
-  /** Half of what the replica queues for the guest. The other connections wait for their timers. */
+  /**
+   * The most frames to repeat, which is half of what the replica queues for the guest. The other
+   * connections wait for their timers.
+   */
   private static final int MAX_REPEATED = 2048;
 
   /** What a segment of the guest is to this gateway. */

@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 
 /** Published ports that follow each other. Machines and hosts know only the single ones. */
 public record PortRange(Publication first, int count) {
-  /** As many as a machine may publish. */
+  /** The most ports that a machine may publish. */
   public static final int MAX_PORTS = 100;
 
   private static final Pattern FORM =

@@ -36,7 +36,7 @@ public final class Routes {
 
   private final Map<Flow, Route> routes = LruTable.of(Flow.MAX);
 
-  /** Only the first fragment of a datagram has its ports. */
+  /** The flows of fragmented datagrams. Only the first fragment has the ports. */
   private final Map<Fragments.Id, Flow> fragmented = LruTable.of(Fragments.MAX_UNFINISHED);
 
   /**
@@ -106,7 +106,7 @@ public final class Routes {
     return flow.or(() -> datagram.map(fragmented::get));
   }
 
-  /** Also learns from the guest's segment. */
+  /** Returns the host of a flow, and learns from the guest's segment. */
   private Optional<String> hostOf(Flow flow, Optional<Segment> segment) {
     Route known = routes.get(flow);
     if (known != null && segment.isPresent()) {

@@ -67,7 +67,7 @@ public record Segment(TcpFrame frame) {
     return has(TcpSegment.SYN) && !has(ACK | TcpSegment.RST);
   }
 
-  /** As on the wire, not scaled. */
+  /** Returns the window as on the wire, not scaled. */
   public int window() {
     return shortAt(14);
   }

@@ -34,14 +34,14 @@ import vmft.engine.jit.memory.Payoff;
 final class Executor {
   /** Where a step of the executor has ended. */
   enum Outcome {
-    /** At no place to stop. */
+    /** The run cannot stop here. */
     GOES_ON,
     /** The same, but after an instruction that a debugger may want to see. */
     INTERPRETED,
     MAY_STOP,
     HALTED,
     PAUSED,
-    /** Before an instruction at which a debugger has a breakpoint. */
+    /** The next instruction has a debugger's breakpoint. */
     BREAKPOINT,
     TRIPLE_FAULT
   }

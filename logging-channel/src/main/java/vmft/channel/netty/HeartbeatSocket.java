@@ -34,7 +34,9 @@ public final class HeartbeatSocket implements AutoCloseable {
   private static final String MAC = "HmacSHA256";
   private static final int MAC_BYTES = 32;
 
-  /** Longer than any heartbeat. The rest of a longer datagram is cut off. */
+  /**
+   * The size of the buffer, which exceeds any heartbeat. The rest of a longer datagram is cut off.
+   */
   private static final int MAX_BYTES = 2048;
 
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatSocket.class);

@@ -47,7 +47,7 @@ public final class LogChannel {
    */
   static final int MAX_QUEUED_BYTES = 32 << 20;
 
-  /** To wake up the network thread takes as long as to write so much; the guest waits for both. */
+  /** The most bytes that a caller writes itself. To wake up the network thread takes as long. */
   private static final int MAX_DIRECT_BYTES = 8 << 10;
 
   private static final long CLOSE_TIMEOUT_MILLIS = 1_000;

@@ -26,7 +26,7 @@ import vmft.tls.TlsSettings;
  * handshake costs both ends far more than such an answer. Thread-safe.
  */
 public final class RepeatedInquiry implements LogChannel.Listener {
-  /** Before the replica would close a silent connection. */
+  /** How long an unused connection is kept. The replica would close a silent one later. */
   private static final Duration KEPT = Newcomers.TIMEOUT.dividedBy(2);
 
   /** A new connection shows whether the replica still accepts one, and has a valid certificate. */

@@ -42,7 +42,7 @@ final class ArbiterConnection implements AutoCloseable {
     claimant = parts.claimant();
   }
 
-  /** For a machine that learns of its arbiter from its first backup. */
+  /** Sets how to connect, for a machine that learns of its arbiter from its first backup. */
   void connectLaterWith(Function<String, TermClaimer> connector) {
     claimers = connector;
   }

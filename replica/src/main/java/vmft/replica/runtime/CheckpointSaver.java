@@ -26,7 +26,7 @@ import vmft.trace.TraceHeader;
  * entry that the trace gets, to know where a checkpoint belongs.
  */
 public final class CheckpointSaver implements Consumer<LogEntry> {
-  /** Shorter recordings replay quickly and need no checkpoint. */
+  /** The time until the first checkpoint. Shorter recordings replay quickly and need none. */
   public static final Duration FIRST = Duration.ofSeconds(2);
 
   /** The longest interval is this fraction of the run, so an idle hour gets about a hundred. */
@@ -59,7 +59,7 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
     this.onFailure = onFailure;
   }
 
-  /** On the replica's thread. */
+  /** Takes an entry, on the replica's thread. */
   @Override
   public void accept(LogEntry entry) {
     entries++;

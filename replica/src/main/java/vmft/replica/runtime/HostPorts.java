@@ -229,7 +229,7 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
     diskCurrent = true;
   }
 
-  /** For any thread. */
+  /** Whether this backup's disk is current. Any thread may ask. */
   boolean isDiskCurrent() {
     return diskCurrent;
   }

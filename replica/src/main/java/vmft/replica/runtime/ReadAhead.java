@@ -6,7 +6,9 @@ import vmft.replay.MachineSnapshot;
 
 /** Reads and compresses a snapshot on another thread, so that the guest loses no time. */
 final class ReadAhead implements MachineSnapshot {
-  /** About 2 MiB, more than the logging channel takes at once. */
+  /**
+   * The most parts that wait. They have about 2 MiB, more than the logging channel takes at once.
+   */
   private static final int MAX_PARTS = 4;
 
   private static final byte[] END = {};

@@ -45,7 +45,10 @@ final class ReplicaAgent implements AutoCloseable {
   /** Makes the replica take a turn. */
   static final Deposit NOTHING = (to, now) -> {};
 
-  /** Much shorter than the silence after which the other replica suspects this one. */
+  /**
+   * The most time for deposits between two turns. The other replica suspects this one only after
+   * far more.
+   */
   private static final long MAX_DRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** A status costs much of a short turn, so a busy primary makes one only this often. */
@@ -89,7 +92,7 @@ final class ReplicaAgent implements AutoCloseable {
   private volatile Throwable failure;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-  /** As of the last turn; null without a store. */
+  /** The stage of the store in the last turn; null without a store. */
   private Durability.Stage storeStage;
 
   /**

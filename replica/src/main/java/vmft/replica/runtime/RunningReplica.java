@@ -444,7 +444,7 @@ public final class RunningReplica implements AutoCloseable {
   }
 
   /**
-   * As {@link #save}, for a copy that reads the data of remote disks from the log.
+   * Does what {@link #save} does, for a copy that reads the data of remote disks from the log.
    *
    * @param since number of an earlier snapshot, for one with the changes; 0 for the whole machine
    */

@@ -28,7 +28,7 @@ public final class TermClaimer implements AutoCloseable {
   private static final long RETRY_PAUSE = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * So often in a row, a host whose full packets get lost leaves the claim to the other replica.
+   * How often in a row a host whose full packets get lost leaves the claim to the other replica.
    */
   static final int MAX_DEFERRALS = 5;
 

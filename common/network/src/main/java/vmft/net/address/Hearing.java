@@ -10,7 +10,10 @@ public final class Hearing {
   /** Silence until the card counts as cut off. Every host greets at least every 7 s. */
   static final long SILENCE_MILLIS = 20_000;
 
-  /** After a longer pause between two looks, no machine may have run, and no host has greeted. */
+  /**
+   * The longest pause between two looks. During a longer one, no machine may have run, and no host
+   * has greeted.
+   */
   static final long MAX_PAUSE_MILLIS = 12_000;
 
   /** A network that has never passed a greeting may suppress broadcasts. */

@@ -31,12 +31,15 @@ public record Lan(
         .preferring(parts[1], parts[2]);
   }
 
-  /** Only addresses, separated by blanks. */
+  /** Parses a network that has only addresses, separated by blanks. */
   public static Lan of(String subnets) {
     return new Lan(words(subnets, Subnet::parse), List.of(), List.of(), USUAL_MTU);
   }
 
-  /** With the routers and name servers that an operator has chosen, separated by blanks. */
+  /**
+   * Returns this network with the routers and name servers that an operator has chosen, separated
+   * by blanks.
+   */
   public Lan preferring(String chosenRouters, String chosenServers) {
     return new Lan(
         subnets,

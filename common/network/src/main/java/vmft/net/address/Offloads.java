@@ -66,7 +66,7 @@ public final class Offloads {
             () -> frames.accept(frame));
   }
 
-  /** In UDP, 0 would mean that there is no checksum. */
+  /** Completes a checksum. It is never 0, which in UDP would mean that there is none. */
   private static void finishChecksum(byte[] frame, int start, int end, int field) {
     int checksum = InternetChecksum.of(InternetChecksum.sum(frame, start, end));
     ByteBuffer.wrap(frame).putShort(field, (short) (checksum == 0 ? 0xffff : checksum));

@@ -10,7 +10,7 @@ public final class Refusals {
 
   private Refusals() {}
 
-  /** For a card whose joined frames do not reach the guest. */
+  /** Returns the warning about a card whose joined frames do not reach the guest. */
   public static String joinsFrames(String card) {
     return "%s joins frames in a way that stalls uploads to an --address; as root on its host, run: ethtool -K %1$s lro off"
         .formatted(card);

@@ -24,12 +24,13 @@ final class DatagramForwarder {
   /** Each takes one of the host's 28,000 ephemeral ports, which all its machines share. */
   private static final int MAX_OWN_FLOWS = 1024;
 
-  /** For bursts of large datagrams. The kernel grants at most {@code net.core.rmem_max}. */
+  /**
+   * The size of a socket's queue, for bursts of large datagrams. The kernel grants at most {@code
+   * net.core.rmem_max}.
+   */
   private static final int QUEUE_BYTES = 4 << 20;
 
-  /**
-   * After so long a silence, a client gives way to another one that looks the same to the guest.
-   */
+  /** The silence after which a client gives way to another one that looks the same to the guest. */
   private static final long RESERVED_MILLIS = 180_000;
 
   private static final int MAX_PORT_ATTEMPTS = 16;

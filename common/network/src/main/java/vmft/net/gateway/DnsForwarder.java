@@ -12,7 +12,10 @@ import vmft.packet.Ipv4Packet;
 
 /** Answers the guest's name lookups over UDP, with the first server of the host that works. */
 final class DnsForwarder {
-  /** Far more than a guest has under way. It repeats those that are dropped. */
+  /**
+   * The most lookups at a time, which is far more than a guest has under way. It repeats those that
+   * are dropped.
+   */
   private static final int MAX_LOOKUPS = 512;
 
   /** How long the last server may take. The guest has asked again by then. */

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * As much of a DNS query (RFC 1035) as a forwarder needs.
+ * The part of a DNS query (RFC 1035) that a forwarder needs.
  *
  * @param bytes at least a header; must not be changed
  */

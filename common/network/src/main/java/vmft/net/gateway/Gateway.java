@@ -34,13 +34,19 @@ import vmft.packet.UdpDatagram;
  * the frames that it brings, because a wake-up would cost more than a short answer does.
  */
 final class Gateway implements AutoCloseable {
-  /** As many as a few TCP connections of a Linux guest have under way. */
+  /**
+   * The limit for waiting frames, which is what a few TCP connections of a Linux guest have under
+   * way.
+   */
   private static final int QUEUE_BYTES = 8 << 20;
 
-  /** Then the sockets get their turn. More than one large frame of the guest is cut into. */
+  /**
+   * The frames after which the sockets get their turn. A large frame of the guest is cut into
+   * fewer.
+   */
   private static final int FRAMES_PER_TURN = 64;
 
-  /** More bytes are a stream, whose work is worth a second thread. */
+  /** The most bytes for a borrowed turn. More are a stream, whose work is worth a second thread. */
   private static final int MAX_BORROWED_BYTES = 48 << 10;
 
   private static final long AWAKE = Long.MIN_VALUE;

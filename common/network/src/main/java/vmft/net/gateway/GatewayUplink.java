@@ -17,9 +17,9 @@ public final class GatewayUplink implements AutoCloseable {
 
   /** Where a machine has gateways. */
   public enum Site {
-    /** At one switch, which other hosts than the guest may use, too. */
+    /** The gateway is at one switch, which other hosts than the guest may use, too. */
     SINGLE_SWITCH,
-    /** On every host, so a frame of the guest may be meant for another gateway. */
+    /** Every host has a gateway, so a frame of the guest may be meant for another one. */
     EVERY_HOST
   }
 

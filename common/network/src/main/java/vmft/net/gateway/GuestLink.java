@@ -17,7 +17,7 @@ import vmft.packet.UdpDatagram;
 
 /** The gateway's way to the guest: addresses frames, and knows whether the guest answers. */
 final class GuestLink {
-  private static final long QUESTION_MILLIS = 500;
+  private static final long ARP_INTERVAL_MILLIS = 500;
 
   /** A guest that runs has answered a new gateway by then. */
   private static final long FIRST_ANSWER_MILLIS = 3_000;
@@ -59,7 +59,7 @@ final class GuestLink {
     if (asks) {
       toSwitch.accept(GatewayPort.question());
     }
-    long interval = asks ? QUESTION_MILLIS : CHECK_MILLIS;
+    long interval = asks ? ARP_INTERVAL_MILLIS : CHECK_MILLIS;
     silentMillis += interval;
     poller.after(interval, this::watchGuest);
   }

@@ -10,13 +10,13 @@ import java.util.Optional;
 
 /** Native memory for one message, and the kernel's encoding of its address. */
 final class MessageBuffer {
-  /** More than any datagram has. */
+  /** The size of the buffer, which exceeds any datagram. */
   static final int DATA_BYTES = 1 << 16;
 
-  /** Of {@code struct sockaddr_in6}. */
+  /** The size of {@code struct sockaddr_in6}. */
   static final int ADDRESS_BYTES = 28;
 
-  /** Of {@code struct cmsghdr}. */
+  /** The size of {@code struct cmsghdr}. */
   static final int CONTROL_HEADER_BYTES = 16;
 
   private static final int CONTROL_BYTES = 128;

@@ -20,12 +20,15 @@ import vmft.net.address.ResolverFile;
 final class NameServers {
   private static final int PORT = 53;
 
-  /** Then the next server is asked. A guest waits 5 s, and a host has up to three servers. */
+  /**
+   * The timeout after which the next server is asked. A guest waits 5 s, and a host has up to three
+   * servers.
+   */
   static final long PATIENCE_MILLIS = 1_000;
 
   private static final long REREAD_MILLIS = 1_000;
 
-  /** So long a server that has failed is asked last. */
+  /** The time for which a server that has failed is asked last. */
   private static final long PENALTY_MILLIS = 30_000;
 
   private final Path file;
@@ -42,7 +45,7 @@ final class NameServers {
     return flow.peer().equals(GatewayPort.NAMESERVER) && flow.peerPort() == PORT;
   }
 
-  /** In the order in which to ask them; never empty. */
+  /** Returns the servers in the order in which to ask them; never empty. */
   List<InetSocketAddress> addresses() {
     refresh();
     failedMillis.values().removeIf(then -> Poller.nowMillis() - then > PENALTY_MILLIS);

@@ -127,7 +127,7 @@ final class NativeSocket {
         Libc.connect(descriptor, MessageBuffer.encode(address), MessageBuffer.ADDRESS_BYTES));
   }
 
-  /** With the longest backlog that the system allows. Closes the socket on failure. */
+  /** Listens with the longest backlog that the system allows. Closes the socket on failure. */
   NativeSocket listen() throws Libc.CallFailed {
     return orClose(Libc.listen(descriptor, Integer.MAX_VALUE));
   }

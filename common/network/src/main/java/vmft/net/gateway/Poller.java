@@ -53,7 +53,10 @@ final class Poller implements AutoCloseable {
   private final Memory doorEvent = new Memory(EVENT_BYTES);
   private final Memory events = new Memory((long) MAX_EVENTS * EVENT_BYTES);
 
-  /** By a key that is never reused. Descriptors are, so an old event could reach a new socket. */
+  /**
+   * The sockets, by a key that is never reused. Descriptors are reused, so an old event could reach
+   * a new socket.
+   */
   private final Map<Long, NativeSocket> sockets = new HashMap<>();
 
   private final Queue<Timer> timers =

@@ -25,7 +25,7 @@ import vmft.packet.TcpSegment;
  * inner one in the {@link Namespace}; once both are connected, a {@link Relay} joins them.
  */
 final class TcpForwarder {
-  /** As long as a Linux client repeats its SYN. */
+  /** The timeout of a handshake, which is as long as a Linux client repeats its SYN. */
   private static final long HANDSHAKE_MILLIS = 127_000;
 
   private static final long CHECK_MILLIS = 1_000;
@@ -41,7 +41,7 @@ final class TcpForwarder {
 
   private static final int FIRST_PORT = 1024;
 
-  /** With Linux's nine probes, a dead peer is noticed after 100 s. */
+  /** The interval of keepalives. With Linux's nine probes, a dead peer is noticed after 100 s. */
   private static final int KEEPALIVE_SECONDS = 10;
 
   private final Poller poller;
@@ -55,7 +55,7 @@ final class TcpForwarder {
   private boolean releasesAcks;
   private final Map<Flow, Connection> connections = new HashMap<>();
 
-  /** By the server's address, as the guest sees it. */
+  /** The stand-ins, by the server's address as the guest sees it. */
   private final Map<InetSocketAddress, StandIn> standIns = new HashMap<>();
 
   private final List<NativeSocket> listeners = new ArrayList<>();
@@ -240,7 +240,10 @@ final class TcpForwarder {
     }
   }
 
-  /** From a client to a published port. The guest sees the client's port, unless that is in use. */
+  /**
+   * A connection from a client to a published port. The guest sees the client's port, unless that
+   * is in use.
+   */
   private final class Incoming extends Connection {
     private int attempts;
 
@@ -300,12 +303,14 @@ final class TcpForwarder {
     }
   }
 
-  /** From the guest to a server. The guest's SYN waits until the server has accepted. */
+  /**
+   * A connection from the guest to a server. The guest's SYN waits until the server has accepted.
+   */
   private final class Outgoing extends Connection {
     private final Segment syn;
     private final Iterator<InetSocketAddress> servers;
 
-    /** Not null while the kernel shakes hands with the guest. */
+    /** The listener for this connection; null unless the kernel shakes hands with the guest. */
     private StandIn standIn;
 
     Outgoing(Flow flow, Segment syn) {
@@ -416,7 +421,7 @@ final class TcpForwarder {
     final InetSocketAddress address;
     final NativeSocket listener;
 
-    /** By the guest's port. */
+    /** The connections that it waits for, by the guest's port. */
     final Map<Integer, Outgoing> expected = new HashMap<>();
 
     StandIn(Flow flow) throws IOException {

@@ -15,7 +15,9 @@ import vmft.tls.Sockets;
  * share a system call. If possible the caller makes it, which saves a thread wake-up. Thread-safe.
  */
 final class FrameWriter {
-  /** To wake up the connection's thread takes as long as to write so much. */
+  /**
+   * The most bytes that a caller writes itself. To wake up the connection's thread takes as long.
+   */
   private static final int MAX_DIRECT_BYTES = 8 << 10;
 
   private static final AttributeKey<FrameWriter> OF_CONNECTION =
@@ -77,7 +79,10 @@ final class FrameWriter {
     }
   }
 
-  /** Also on the connection's thread, because bytes from other threads may be queued already. */
+  /**
+   * Queues bytes, also on the connection's thread, because bytes from other threads may be queued
+   * already.
+   */
   private void queue(byte[] bytes, int from) {
     int length = bytes.length - from;
     queuedBytes.addAndGet(length);

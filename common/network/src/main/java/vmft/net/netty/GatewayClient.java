@@ -26,7 +26,7 @@ public final class GatewayClient implements FrameSink, AutoCloseable {
   private final Consumer<byte[]> frames;
   private final Routes routes = new Routes();
 
-  /** By the name of the host. Replaced as a whole. */
+  /** The links, by the name of the host. The map is replaced as a whole. */
   private volatile SortedMap<String, Link> links = new TreeMap<>();
 
   /** Null in a replica that may not speak. */
@@ -130,7 +130,7 @@ public final class GatewayClient implements FrameSink, AutoCloseable {
     links.values().forEach(link -> link.client.showTerm(won));
   }
 
-  /** For each host, why clients do not reach this replica through it. */
+  /** Returns for each host why clients do not reach this replica through it. */
   public SortedMap<String, Optional<CableFault>> faults() {
     SortedMap<String, Optional<CableFault>> faults = new TreeMap<>();
     links.forEach((host, link) -> faults.put(host, link.client.fault()));

@@ -26,7 +26,10 @@ public class ReconnectingClient {
   /** Every replica tries a host that is down. Shorter than a primary may lack its network. */
   private static final long MAX_RETRY_MILLIS = 1000;
 
-  /** So the first seconds of an outage, in which a server restarts, have the shortest pauses. */
+  /**
+   * The growth of the pause with each failure. The first seconds of an outage, in which a server
+   * restarts, have the shortest pauses.
+   */
   private static final long MILLIS_PER_FAILURE = 4;
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
@@ -43,7 +46,7 @@ public class ReconnectingClient {
   private volatile Channel channel;
   private volatile boolean closed;
 
-  /** Since the last message from the server. */
+  /** The failures since the last message from the server. */
   private long failures;
 
   /** Called on the client's thread; must not block. */

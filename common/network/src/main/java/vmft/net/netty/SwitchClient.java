@@ -30,12 +30,15 @@ import vmft.tls.TlsSettings;
 public final class SwitchClient implements FrameSink, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger("vmft.network");
 
-  /** After a connection this long, the next outage gets a new log line. */
+  /** The age of a connection from which its loss gets a new log line. */
   private static final long STABLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long PROBE_MILLIS = 500;
 
-  /** Between two probes of a gateway that carries no frames. Every replica has one on each host. */
+  /**
+   * The interval between two probes of a gateway that carries no frames. Every replica has one on
+   * each host.
+   */
   private static final long IDLE_MILLIS = 5000;
 
   /** A cut cable closes no connection. After so many probes without any frame it counts as cut. */
@@ -253,7 +256,7 @@ public final class SwitchClient implements FrameSink, AutoCloseable {
       }
     }
 
-    /** For any thread. A frame that may get lost needs the usual probes. */
+    /** Notes a frame, on any thread. A frame that may get lost needs the usual probes. */
     void onFrameSent() {
       used = true;
       wake();

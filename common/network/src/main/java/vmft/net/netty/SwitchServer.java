@@ -52,7 +52,7 @@ public final class SwitchServer implements AutoCloseable {
   /** Frames that a new primary gets at once: as many as a small service has requests in flight. */
   private static final int URGENT_FRAMES = 32;
 
-  /** Sooner than senders retransmit, which TCP does after 200 ms. */
+  /** The delay of the other frames. TCP would retransmit them after 200 ms. */
   private static final long OTHER_FRAMES_AFTER_MILLIS = 50;
 
   /** A host that reconnects again and again must not fill the disk with files. */

@@ -40,7 +40,10 @@ public final class AddressPort implements HostPort, AutoCloseable {
   private final List<FirewallCheck> firewalls;
   private final List<Thread> threads = new ArrayList<>();
 
-  /** For the host's neighbour table. Changing that can block, which a replica must not. */
+  /**
+   * The addresses that wait to enter the host's neighbour table. Changing that can block, which a
+   * replica must not.
+   */
   private final BlockingQueue<IpAddress> lessons = new ArrayBlockingQueue<>(MAX_LESSONS);
 
   private volatile CardSockets sockets;

@@ -13,7 +13,7 @@ public enum Attachment {
   MISSING;
 
   /**
-   * For a machine that has these addresses at a card of its host.
+   * Returns the attachment of a machine that has these addresses at a card of its host.
    *
    * @param runsElsewhere whether another host has a replica of it, and so is in that network
    */

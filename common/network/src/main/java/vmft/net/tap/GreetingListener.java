@@ -12,10 +12,10 @@ final class GreetingListener {
   /** Frames to read at one look. The socket holds fewer, so this limits only a flood. */
   private static final int MAX_FRAMES = 4096;
 
-  /** Enough for the headers and the signature of any message. */
+  /** The bytes to read of a frame, which hold the headers and the signature of any message. */
   private static final int FRAME_BYTES = 128;
 
-  /** By the name of the card. */
+  /** The listeners, by the name of their card. */
   private static final Map<String, GreetingListener> ALL = new HashMap<>();
 
   private final int index;

@@ -20,7 +20,7 @@ final class NeighbourCheck implements AutoCloseable {
   /** Frames to read at once. A flood must not hold up a replica that announces its address. */
   private static final int MAX_FRAMES = 4096;
 
-  /** Enough for the headers and the signature of any message. */
+  /** The bytes to read of a frame, which hold the headers and the signature of any message. */
   private static final int FRAME_BYTES = 128;
 
   /** Ticks between two looks at the neighbours that the kernel knows. */

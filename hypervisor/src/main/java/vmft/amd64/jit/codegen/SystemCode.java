@@ -142,7 +142,7 @@ final class SystemCode {
     setBase(base, pointer);
   }
 
-  /** From rax. */
+  /** Writes code that sets the base of a segment from rax. */
   private void setBase(int base, int pointer) {
     x.memory(STORE, RAX, RBP, base);
     if (block.page.usesWindows()) {

@@ -205,7 +205,10 @@ final class Vectors {
         .toList();
   }
 
-  /** After a fault, the elements before it are loaded, and their part of the mask is clear. */
+  /**
+   * Executes a gather. After a fault, the elements before it are loaded, and their part of the mask
+   * is clear.
+   */
   private void gather(Op op) {
     int indexes = op.instruction.getMemoryIndex();
     int number = op.gathered();
