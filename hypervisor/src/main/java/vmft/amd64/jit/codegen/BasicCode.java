@@ -118,9 +118,13 @@ final class BasicCode {
     return guest == RSP || e.home(guest) == Emitter.NONE ? RAX : e.home(guest);
   }
 
+  /**
+   * Writes {@code lea}. {@link HostCode} cannot, because it would compute a host's address. The
+   * code has no exit and keeps the flags, on which {@link Translator#isPlain} relies.
+   */
   private void loadAddress(Op op) {
     int guest = Emitter.number(op.instruction.getOp0Register());
-    memory.offset(op, destination(guest), op.sizeOf(0) == Long.BYTES);
+    memory.effectiveAddress(op, destination(guest), op.sizeOf(0) == Long.BYTES);
     e.storeGuest(guest, destination(guest));
     memory.changed(Changed.guest(guest));
   }
@@ -202,19 +206,21 @@ final class BasicCode {
    * Whether the instruction pushes or pops a register other than the stack pointer, as a function's
    * prologue and epilogue do.
    */
-  static boolean savesOrRestores(Op op) {
+  static boolean fitsSeries(Op op) {
     int code = op.instruction.getCode();
     return (code == Code.PUSH_R64 || code == Code.POP_R64)
         && op.instruction.getOp0Register() != Register.RSP;
   }
 
   /**
-   * Writes one push or pop of a run, in code with windows. The access adds {@link
-   * BlockWriter#stackDebt} to the stack pointer, which itself moves only once for the whole run.
+   * Writes one push or pop of a series, in code with windows. The access adds {@link
+   * BlockWriter#stackDebt} to the stack pointer, which itself moves only once for the whole series.
+   * That saves a {@code lea} for each further access. A fault's exit pays the debt so far, so the
+   * debt changes only after the access.
    *
-   * @param isLast whether the instruction ends the run, so that the stack pointer moves now
+   * @param isLast whether the instruction ends the series, so that the stack pointer moves now
    */
-  void saveOrRestore(Op op, boolean isLast) {
+  void pushOrPopInSeries(Op op, boolean isLast) {
     int guest = Emitter.number(op.instruction.getOp0Register());
     if (op.mnemonic == Mnemonic.PUSH) {
       block.access(

@@ -17,7 +17,9 @@ import vmft.log.Invariants;
  * <p>An exit in the middle of a block makes Java execute the present instruction again from its
  * start. So the writers have to keep these rules, which this class asserts: an instruction calls
  * {@link #mayExit} before any exit other than a fault in a window; the flags are saved at such an
- * exit; and the instruction changes no general register of the guest before its last exit.
+ * exit; and the instruction changes no general register of the guest before its last exit. The
+ * exits that stop or link at a jump or a call are different: they follow their instruction, and
+ * Java continues at its target.
  */
 final class BlockWriter {
   final Emitter e;
@@ -61,8 +63,8 @@ final class BlockWriter {
   int uncounted;
 
   /**
-   * The bytes that a run of pushes or pops has not added to the stack pointer yet. It is 0 outside
-   * such a run.
+   * The bytes that a series of pushes and pops has not added to the stack pointer yet. It is 0
+   * outside such a series.
    */
   int stackDebt;
 
@@ -199,7 +201,7 @@ final class BlockWriter {
       block.x.bytes(0x48, 0xb8);
       block.faultExits.add(block.x, access);
       block.e.moveHomes(MOV, lent);
-      block.e.moveStack(stackDebt);
+      block.e.moveStack(stackDebt); // Java needs the exact stack pointer
       block.leave(exit, flags);
     }
   }
@@ -255,7 +257,13 @@ final class BlockWriter {
     e.exit(exit, atExit.areSaved() ? stubs.leave : stubs.leaveUnsaved);
   }
 
-  /** Writes a new exit at which Java links the jump at a site to an offset in a page. */
+  /**
+   * Writes a new exit at which Java links the jump at a site to an offset in a page. The caller
+   * leads the jump here, with all instructions counted and the usual homes. The start of a dropped
+   * block becomes such a jump, too.
+   *
+   * @param saved whether the flags are in the context, and not in the host's flags
+   */
   void leaveToLink(CodePage in, int site, int target, boolean saved) {
     e.exit(
         exits.add(saved ? Exit.LINK : Exit.LINK_UNSAVED, in.number, target, 0, site, 0),

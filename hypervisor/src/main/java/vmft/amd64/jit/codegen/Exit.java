@@ -8,8 +8,8 @@ public enum Exit {
   LOOKUP,
 
   /**
-   * No instructions are left at a return or an indirect jump. {@link Cpu#EXIT_ADDRESS} has the
-   * target.
+   * No instructions are left at a return, an indirect jump or call, {@code syscall} or {@code
+   * sysret}. {@link Cpu#EXIT_ADDRESS} has the target.
    */
   STOP,
 

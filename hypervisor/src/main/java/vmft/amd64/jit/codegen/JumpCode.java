@@ -80,10 +80,11 @@ final class JumpCode {
    */
   void write(Op op) {
     Instruction i = op.instruction;
+    // iced has decoded at address 0. The target of a direct jump may lie outside the page.
     int target = (int) (block.offset + i.getNearBranch64());
     if (i.isJccShortOrNear()) {
       block.flags.require(op.flagsRead());
-      branch(i.getConditionCode() - ConditionCode.O, target);
+      branch(i.getConditionCode() - ConditionCode.O, target); // iced's order is the processor's
     } else if (op.mnemonic == Mnemonic.JRCXZ) {
       block.flags.clobber();
       x.registers(TEST, RCX, RCX);
@@ -92,7 +93,7 @@ final class JumpCode {
       block.uncounted++;
       jump(target);
     } else if (op.mnemonic == Mnemonic.RET) {
-      block.mayExit();
+      block.mayExit(); // also saves the flags, which the subtraction changes
       block.access(MOV, true, RSI, memory.quadword(RSP, 0, false));
       e.moveStack(i.getStackPointerIncrement());
       subtract(block.uncounted + 1);
@@ -234,7 +235,7 @@ final class JumpCode {
     boolean isFar = target < 0 || target >= Mmu.PAGE;
     subtract(instructions);
     if (!isFar && !calls) {
-      int site = x.jumpIf(GREATER);
+      int site = x.jumpIf(GREATER); // until it is linked, it leads to the exit that follows
       if (block.loop != null) {
         block.linkLater(site, target, true);
         block.loop.leave(e);

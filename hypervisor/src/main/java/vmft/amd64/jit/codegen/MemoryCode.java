@@ -53,8 +53,8 @@ final class MemoryCode {
   }
 
   /**
-   * Whether {@link #offset} and {@link #operand} can compute the instruction's address. The
-   * interpreter executes the few that they cannot.
+   * Whether {@link #effectiveAddress} and {@link #operand} can compute the instruction's address.
+   * The interpreter executes the few that they cannot.
    */
   static boolean handles(Op op) {
     Instruction i = op.instruction;
@@ -135,7 +135,7 @@ final class MemoryCode {
    *
    * @param wide false if only the low 32 bits are needed
    */
-  void offset(Op op, int target, boolean wide) {
+  void effectiveAddress(Op op, int target, boolean wide) {
     Instruction i = op.instruction;
     long displacement = i.getMemoryDisplacement64();
     boolean isWide = wide && !op.hasShortAddress();
@@ -207,7 +207,7 @@ final class MemoryCode {
       x.memory(MOV, RSI, RBP, Context.pointerField(block.page.number));
       return new Address(RSI, (int) (block.offset + displacement));
     }
-    offset(op, RAX, true);
+    effectiveAddress(op, RAX, true);
     if (isSegmented(op)) {
       x.memory(MOV, RSI, RBP, segmentBase(op));
       x.scaledSum(RAX, RAX, RSI, 0);
@@ -271,7 +271,7 @@ final class MemoryCode {
    * bit test, the operand is the part of the bit string that contains the bit.
    */
   private void inTlb(Op op, boolean writes) {
-    offset(op, RSI, true);
+    effectiveAddress(op, RSI, true);
     if (isSegmented(op)) {
       x.memory(ADD, RSI, RBP, segmentBase(op));
     }
@@ -335,7 +335,7 @@ final class MemoryCode {
    */
   void storeQuadword(Op op) {
     block.mayExit();
-    offset(op, RSI, true);
+    effectiveAddress(op, RSI, true);
     forgetRsi();
     e.findInTlb(Context.WRITE_TLB);
     x.immediate(CMP_I, RSI, Mmu.PAGE - Long.BYTES);

@@ -310,8 +310,8 @@ final class Translator {
       plantFault(op);
     } else if (hasUnits && VectorCode.handles(op)) {
       vectors.write(op);
-    } else if (block.usesWindow && isInRun(index, block.offset)) {
-      basic.saveOrRestore(op, !isInRun(index + 1, block.offset + op.length));
+    } else if (block.usesWindow && isInSeries(index, block.offset)) {
+      basic.pushOrPopInSeries(op, !isInSeries(index + 1, block.offset + op.length));
     } else if (isTranslated && op.kind == Kind.NOTHING) {
       memory.prefetch(op);
     } else {
@@ -337,12 +337,12 @@ final class Translator {
   }
 
   /**
-   * Whether the instruction with this index can be part of a run of pushes or pops, which moves rsp
-   * only once.
+   * Whether the instruction with this index can be part of a series of pushes and pops, which moves
+   * rsp only once.
    */
-  private boolean isInRun(int index, int offset) {
+  private boolean isInSeries(int index, int offset) {
     return index < ops.size()
-        && BasicCode.savesOrRestores(ops.get(index))
+        && BasicCode.fitsSeries(ops.get(index))
         && isTranslated(ops.get(index), offset)
         && usesWindow(ops.get(index), offset);
   }

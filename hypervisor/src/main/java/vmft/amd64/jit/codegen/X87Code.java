@@ -75,8 +75,9 @@ final class X87Code {
   }
 
   /**
-   * Makes the next instruction check the loan again, because other code may lead to the present
-   * position.
+   * Makes the next instruction that needs a loan check it again, and writes no code itself. Other
+   * code may lead to the present position, and a callee may have lost the loan. The verifier also
+   * forgets it after each unconditional jump.
    */
   void forgetLoan() {
     checked = X87Loan.NONE;

@@ -21,7 +21,7 @@
  *   <tr><td>r15<td>the instructions that are left until the run has to stop
  *   <tr><td>rsi<td>an address, a delta that leads one into a window, or the target of a jump
  *   <tr><td>rax<td>a temporary
- *   <tr><td>all others<td>the homes of eleven of the guest's registers; five live in the context. With windows, the stack pointer in r10 points into one
+ *   <tr><td>all others<td>the homes of eleven of the guest's registers; five live in the context. With windows, the stack pointer in r10 points into a window
  *   <tr><td>ymm0 to ymm15<td>the guest's vector registers
  * </table>
  */

@@ -136,7 +136,7 @@ public final class Context {
   public static final int REGION_SHIFT = 32;
   private static final int REGIONS = 1 << 16;
 
-  /** The number of bytes that are never mapped on each side of a region's slot. */
+  /** The number of bytes that are never mapped on each side of a region's part. */
   static final int GUARD = 1 << 30;
 
   /** The largest displacement that code may add to a pointer into a window. */
