@@ -17,6 +17,8 @@ final class BatchSchedule {
   private static final int SHARED_TIME_FACTOR = 2;
   private static final int SHARED_SIZE_FACTOR = 4;
 
+  private static final int BUSY_FROM = 2;
+
   /** What the guest does after the moment for which a batch is considered. */
   enum Guest {
     STANDS,
@@ -36,11 +38,8 @@ final class BatchSchedule {
   /** Whether the next batch would repeat the last one, apart from entries and time. */
   private boolean idle;
 
-  /**
-   * Whether the guest has run on since before the last batch. Only then is the other thread of a
-   * shared run about to wake up anyway.
-   */
-  private boolean isBusy;
+  /** The batches since the guest has last stood. */
+  private long busyBatches;
 
   private long flushesSinceOutput;
   private long lastBatchAt;
@@ -92,7 +91,12 @@ final class BatchSchedule {
 
   /** Ends a look at the schedule. */
   void onDecided(Guest guest, boolean sends) {
-    isBusy = guest != Guest.STANDS && (isBusy || sends);
+    busyBatches = guest == Guest.STANDS ? 0 : busyBatches + (sends ? 1 : 0);
+  }
+
+  /** Whether the guest runs on from batch to batch. Only then is it worth a thread to send them. */
+  boolean isBusy() {
+    return busyBatches >= BUSY_FROM;
   }
 
   /** The count up to which the backup may replay with what it has been sent. */
@@ -108,7 +112,7 @@ final class BatchSchedule {
   boolean isDue(long now, long count, Guest guest) {
     ProtocolSettings.Log log = settings.log();
     boolean runs = guest != Guest.STANDS;
-    boolean isShared = isBusy && guest == Guest.RUNS_SHARED;
+    boolean isShared = isBusy() && guest == Guest.RUNS_SHARED;
     long waited = now - lastBatchAt;
     long busyInterval = log.busyInterval().toNanos() * (isShared ? SHARED_TIME_FACTOR : 1);
     return (urgent && (!runs || waited >= busyInterval))

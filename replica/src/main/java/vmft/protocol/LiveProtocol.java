@@ -551,6 +551,11 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
         && offReason == null;
   }
 
+  /** Whether batches wait for {@link #duringRun}; see {@link BatchSchedule#isBusy}. */
+  public boolean isBusy() {
+    return backups.any(it -> it.schedule().isBusy());
+  }
+
   boolean leavesBatchToRun() {
     return sharesRun() && !isDuringRun;
   }

@@ -51,6 +51,15 @@ public final class LiveReplica extends Replica {
   /** How soon a guest that waits for the host's files and pipes is tried again. */
   private static final long HOST_POLL = TimeUnit.MILLISECONDS.toNanos(5);
 
+  /**
+   * The time to a batch within which a run ends at a count, and not at an alarm. The guest usually
+   * stands before then, and the alarm's thread would have woken up twice for nothing.
+   */
+  private static final long SHORT_RUN = TimeUnit.MILLISECONDS.toNanos(1);
+
+  /** The length of such a run, which is some tenths of a millisecond. */
+  private static final long SHORT_RUN_INSTRUCTIONS = 250_000;
+
   private final LiveProtocol protocol;
   private LiveDisk disk;
   private final InputQueue inputs = new InputQueue(this::tellOperator);
@@ -488,10 +497,11 @@ public final class LiveReplica extends Replica {
       return machine.run(limit);
     }
     sharedFrom = machine.count();
+    boolean isShort = deadline - now <= SHORT_RUN && !protocol.isBusy();
     ports.beginSharedRun();
     try {
-      ports.stopGuestAt(deadline); // only now, because the alarm may ring at once
-      return machine.run(limit);
+      ports.stopGuestAt(isShort ? runEndsAt : deadline); // only now, because it may ring at once
+      return machine.run(isShort ? Math.min(limit, sharedFrom + SHORT_RUN_INSTRUCTIONS) : limit);
     } finally {
       ports.endSharedRun();
       sharedFrom = NOT_RUNNING;

@@ -79,6 +79,7 @@ class BackupLinkTest {
     link.append(new OutputProduced(horizon, OutputKind.FRAME, 1, 0));
     assertThat(link.schedule().isDue(MS, horizon, Guest.RUNS_SHARED)).as("the first").isTrue();
     link.schedule().onDecided(Guest.RUNS_SHARED, true);
+    link.schedule().onDecided(Guest.RUNS_SHARED, true);
     assertThat(link.schedule().isDue(2 * MS - 1, horizon, Guest.RUNS_SHARED)).isFalse();
     assertThat(link.schedule().isDue(2 * MS, horizon, Guest.RUNS_SHARED)).isTrue();
   }

@@ -37,10 +37,11 @@ class SharedRunTest {
     acknowledge(LogPosition.START, 0);
     turn(0);
     assertThat(replica.state()).isEqualTo(ReplicaState.PRIMARY);
-    machine.prints(10, "first").prints(10, "second");
+    machine.prints(10, "first").prints(10, "second").prints(10, "third");
     turn(MS);
-    ports.sent.clear();
     turn(2 * MS);
+    ports.sent.clear();
+    turn(3 * MS);
     assertThat(ports.sent).as("the guest's thread leaves the batch to others").isEmpty();
   }
 
@@ -49,15 +50,15 @@ class SharedRunTest {
     machine.block(
         10,
         running -> {
-          assertThat(replica.duringRun(2 * MS + 1)).as("the next call").isEqualTo(3 * MS + 1);
+          assertThat(replica.duringRun(3 * MS + 1)).as("the next call").isEqualTo(4 * MS + 1);
           assertThat(ports.transmitted).isEmpty();
-          acknowledge(((Batch) ports.sent.get(0)).end(), 2 * MS + 2);
-          assertThat(replica.needsTurn(2 * MS + 2)).isFalse();
-          assertThat(ports.transmitted).hasSize(2);
-          assertThat(replica.duringRun(7 * MS)).as("the run ends in time").isEqualTo(7 * MS);
+          acknowledge(((Batch) ports.sent.get(0)).end(), 3 * MS + 2);
+          assertThat(replica.needsTurn(3 * MS + 2)).isFalse();
+          assertThat(ports.transmitted).hasSize(3);
+          assertThat(replica.duringRun(8 * MS)).as("the run ends in time").isEqualTo(8 * MS);
         });
-    turn(2 * MS);
-    assertThat(ports.transmitted).hasSize(2);
+    turn(3 * MS);
+    assertThat(ports.transmitted).hasSize(3);
   }
 
   @Test
@@ -65,12 +66,12 @@ class SharedRunTest {
     machine.block(
         10,
         running -> {
-          acknowledge(new LogPosition(1000), 2 * MS + 1);
-          assertThat(replica.needsTurn(2 * MS + 1)).isTrue();
-          assertThat(replica.duringRun(2 * MS + 2)).isEqualTo(2 * MS + 2);
+          acknowledge(new LogPosition(1000), 3 * MS + 1);
+          assertThat(replica.needsTurn(3 * MS + 1)).isTrue();
+          assertThat(replica.duringRun(3 * MS + 2)).isEqualTo(3 * MS + 2);
           running.print("more");
         });
-    turn(2 * MS);
+    turn(3 * MS);
     assertThat(replica.state()).isEqualTo(ReplicaState.CLAIMING_TO_STAY_LIVE);
     assertThat(ports.transmitted).isEmpty();
   }

@@ -152,6 +152,10 @@ final class PartnerConnection implements LogChannel.Listener {
 
   // ---- what leaves -----------------------------------------------------------------------------
 
+  void send(Message message) {
+    channel().ifPresent(it -> it.send(message));
+  }
+
   void sendHeartbeat(Heartbeat heartbeat, HeartbeatSocket socket, Runnable onSilence) {
     if (overdue.onSent(System.nanoTime())) {
       onSilence.run();
