@@ -26,6 +26,7 @@ class YourVmTest {
   void requireLab() throws Exception {
     LabTest.requireLab(folder.resolve("probe"));
     guide = new GuideRun(folder);
+    guide.patienceSeconds = 600; // two replicas boot all of Debian, beside another test
   }
 
   @Test

@@ -72,7 +72,12 @@ final class SimHost {
   private boolean hasShared;
 
   /** An acknowledgement, which another thread can apply during a shared run. */
-  private interface Urgent extends Deposit {}
+  private record Urgent(Deposit arrival) implements Deposit {
+    @Override
+    public void applyTo(Replica replica, long now) {
+      arrival.applyTo(replica, now);
+    }
+  }
 
   SimHost(SimWorld world, Role role, SimRandom random) {
     this.world = world;
@@ -175,7 +180,7 @@ final class SimHost {
    * @param taken runs when the replica reads the message from the socket
    */
   void depositMessage(SimLogChannel from, Message message, Runnable taken) {
-    Urgent arrival =
+    Deposit arrival =
         (to, now) -> {
           taken.run();
           if (from == channel || admits(from, message, to)) {
@@ -183,7 +188,7 @@ final class SimHost {
             to.onMessage(ReplicaId.NONE, message, now);
           }
         };
-    deposit(message instanceof Message.Acknowledgement ? arrival : (Deposit) arrival::applyTo);
+    deposit(message instanceof Message.Acknowledgement ? new Urgent(arrival) : arrival);
   }
 
   /** Returns why the replica has halted, or null if it has not. */
