@@ -18,7 +18,7 @@ public final class CycleClock {
   public static final int ANCHOR_CYCLES = 8;
   public static final int ANCHOR_TICKS = 16;
 
-  /** For how many cycles the anchor holds; 0 without an anchor. */
+  /** The cycles for which the anchor holds; 0 without an anchor. */
   public static final int SPAN = 24;
 
   /** Ticks per cycle, with {@link #RATE_BITS} after the point. */

@@ -55,7 +55,7 @@ public final class LiveReplica extends Replica {
    * The time to a batch within which a run ends at a count, and not at an alarm. The guest usually
    * stands before then, and the alarm's thread would have woken up twice for nothing.
    */
-  private static final long SHORT_RUN = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long SHORT_RUN_THRESHOLD = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** The length of such a run, which is some tenths of a millisecond. */
   private static final long SHORT_RUN_INSTRUCTIONS = 250_000;
@@ -497,7 +497,7 @@ public final class LiveReplica extends Replica {
       return machine.run(limit);
     }
     sharedFrom = machine.count();
-    boolean isShort = deadline - now <= SHORT_RUN && !protocol.isBusy();
+    boolean isShort = deadline - now <= SHORT_RUN_THRESHOLD && !protocol.isBusy();
     ports.beginSharedRun();
     try {
       ports.stopGuestAt(isShort ? runEndsAt : deadline); // only now, because it may ring at once

@@ -65,9 +65,10 @@ final class ReplicaAgent implements AutoCloseable {
   /** Has one permit while the thread sleeps or shares a run. Its holder may use the replica. */
   private final Semaphore free = new Semaphore(0);
 
+  /** Whether the guest runs while the permit is out. The permit guards it. */
   private boolean isRunShared;
 
-  /** System calls that the holder of the permit makes after it has returned that. */
+  /** The system calls that the permit's holder makes after it has returned the permit. */
   private final List<Runnable> afterReturn = new ArrayList<>();
 
   /** Replaced on the agent's thread when a follower takes over. */
@@ -159,16 +160,25 @@ final class ReplicaAgent implements AutoCloseable {
     try {
       return !closed && inbox.isEmpty() && work.test(System.nanoTime());
     } catch (Throwable e) { // as in run
-      failure = e;
-      closed = true;
-      afterReturn.add(() -> deposit(NOTHING));
+      fail(e);
       return true;
     } finally {
       List<Runnable> calls = List.copyOf(afterReturn);
       afterReturn.clear();
       free.release();
-      calls.forEach(Runnable::run);
+      try {
+        calls.forEach(Runnable::run);
+      } catch (Throwable e) { // or the alarm's thread would end, and stop no guest any more
+        fail(e);
+      }
     }
+  }
+
+  /** Ends the duty cycle for a bug that another thread has met. */
+  private void fail(Throwable bug) {
+    failure = bug;
+    closed = true;
+    deposit(NOTHING);
   }
 
   /** Prepares the duty cycle; {@link #status} works from now on. */

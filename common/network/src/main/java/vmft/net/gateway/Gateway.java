@@ -71,7 +71,7 @@ final class Gateway implements AutoCloseable {
   private long nextWarningMillis = Long.MIN_VALUE;
   private boolean refuses;
 
-  /** Its holder may use the gateway. */
+  /** The lock whose holder may use the gateway. */
   private final ReentrantLock turn = new ReentrantLock();
 
   /** When the gateway's thread wakes up by itself; {@link #AWAKE} if it will look at the frames. */

@@ -37,7 +37,7 @@ final class TcpForwarder {
   private static final int MAX_PORT_ATTEMPTS = 200;
 
   /** The longest wait of an acknowledgement in {@link LateAcks}. Linux would allow itself 40. */
-  private static final long LATE_ACK_MILLIS = 4;
+  private static final long ACK_DELAY_MILLIS = 4;
 
   private static final int FIRST_PORT = 1024;
 
@@ -151,7 +151,7 @@ final class TcpForwarder {
     }
     if (!lateAcks.isEmpty() && !releasesAcks) {
       releasesAcks = true;
-      poller.after(LATE_ACK_MILLIS, this::releaseAcks);
+      poller.after(ACK_DELAY_MILLIS, this::releaseAcks);
     }
   }
 

@@ -36,8 +36,8 @@ import vmft.engine.jit.platform.X86Assembler;
 
 /**
  * The subroutine that answers {@code rdtsc}: from the {@link LoggedAnswers} in a replay, and from
- * the {@link CycleClock} in a live machine. Half of a server's returns to Java would read the
- * clock.
+ * the {@link CycleClock} in a live machine. Readings of the clock would be a server's most frequent
+ * return to Java.
  *
  * <p>It takes the block's uncounted instructions in rax. It returns with ZF set and the time stamp
  * in rax, or with ZF clear if Java has to answer. It changes rsi.

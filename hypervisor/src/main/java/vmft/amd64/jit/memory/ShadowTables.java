@@ -25,7 +25,7 @@ final class ShadowTables {
   private final Contexts contexts;
   private final Ram ram;
 
-  /** For each page of RAM, the first of its shadows. */
+  /** The first shadow of each page of RAM. */
   private final ShadowTable[] byPage;
 
   private int bytes;
