@@ -394,7 +394,9 @@ public final class LiveReplica extends Replica {
   private void advanceStore(long now) {
     if (durability.exists()) {
       long ticks = Math.max(clock.ticksAt(now), clock.seenTicks());
-      protocol.onStored(durability.advance(now, protocol.logEnd(), machine.count(), ticks));
+      // The log lacks the clock reads of a shared run, so it reaches only to where that has begun.
+      long horizon = sharedFrom == NOT_RUNNING ? machine.count() : sharedFrom;
+      protocol.onStored(durability.advance(now, protocol.logEnd(), horizon, ticks));
     }
   }
 

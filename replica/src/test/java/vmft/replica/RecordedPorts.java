@@ -22,6 +22,7 @@ public final class RecordedPorts implements ReplicaPorts {
   boolean channelWritable = true;
   boolean diskReachable = true;
   boolean canShareRuns;
+  Durability durability = Durability.NONE;
   final List<Message> sent = new ArrayList<>();
   final List<Output> transmitted = new ArrayList<>();
 
@@ -61,6 +62,11 @@ public final class RecordedPorts implements ReplicaPorts {
   @Override
   public boolean canShareRuns() {
     return canShareRuns;
+  }
+
+  @Override
+  public Durability durability() {
+    return durability;
   }
 
   @Override

@@ -2,8 +2,12 @@ package vmft.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.BeforeEach;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Batch;
 import vmft.channel.Message.Welcome;
@@ -15,23 +19,25 @@ import vmft.log.MachineIdentity;
 import vmft.protocol.ProtocolSettings;
 import vmft.protocol.ReplicaState;
 import vmft.replay.ScriptedMachine;
+import vmft.store.Store;
+import vmft.store.StoreFolder;
+import vmft.store.StoreLimits;
 
 /** The guest's blocks play the threads that use the replica while the guest runs. */
 class SharedRunTest {
   private static final long MS = 1_000_000;
+  private static final MachineIdentity IDENTITY =
+      new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
 
   private final ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SEPARATE);
   private final RecordedPorts ports = new RecordedPorts();
   private LiveReplica replica;
 
-  @BeforeEach
-  void protectAndPrint() {
+  private void protectAndPrint() {
     ports.canShareRuns = true;
-    MachineIdentity identity =
-        new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
     replica =
         LiveStart.powerOn(machine, entry -> {})
-            .elected(true, identity, "", ProtocolSettings.defaults(), ports, 0);
+            .elected(true, IDENTITY, "", ProtocolSettings.defaults(), ports, 0);
     turn(0);
     replica.onMessage(ReplicaId.NONE, new Welcome(), 0);
     acknowledge(LogPosition.START, 0);
@@ -47,6 +53,7 @@ class SharedRunTest {
 
   @Test
   void outputLeavesWithinOneRun() {
+    protectAndPrint();
     machine.block(
         10,
         running -> {
@@ -63,6 +70,7 @@ class SharedRunTest {
 
   @Test
   void wrongAcknowledgementStopsTheRunAndReleasesNothing() {
+    protectAndPrint();
     machine.block(
         10,
         running -> {
@@ -74,6 +82,37 @@ class SharedRunTest {
     turn(3 * MS);
     assertThat(replica.state()).isEqualTo(ReplicaState.CLAIMING_TO_STAY_LIVE);
     assertThat(ports.transmitted).isEmpty();
+  }
+
+  /** A recovery would run up to a later count, and miss the clock reads on its way. */
+  @Test
+  void storeLearnsNoCountFromWithinARun(@TempDir Path folder) {
+    AtomicLong cuts = new AtomicLong();
+    Store.Worker resting = job -> {};
+    Store store =
+        Store.create(
+            new Store.Parts(
+                new StoreFolder(folder),
+                Optional.empty(),
+                "release",
+                IDENTITY,
+                "guest",
+                StoreLimits.of(Duration.ZERO, 1),
+                resting,
+                resting,
+                resting,
+                cuts::incrementAndGet, // each cut notes the time
+                () -> 0));
+    ports.durability = new Durability(() -> store, Durability.Timing.DEFAULT);
+    ports.durability.continueWith(store, false);
+    protectAndPrint();
+    long before = cuts.get();
+    machine.readsClock(5).block(5, running -> replica.onStore(2_000 * MS));
+
+    turn(3 * MS);
+
+    assertThat(machine.answers()).hasSize(1);
+    assertThat(cuts).hasValue(before);
   }
 
   private void turn(long now) {
