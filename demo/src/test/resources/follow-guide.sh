@@ -4,6 +4,7 @@
 # The guide's commands are indented and begin with the host: "a$ ./vmft status". The lines below a command are output that must
 # appear; … stands for anything. A command without output must end successfully. Commands without a prompt are not run.
 # Lines that begin with "postgres=#" are typed into the psql that was started without a statement.
+# The host "primary" is the one that the last "it runs on" has named, for guides that allow a needless takeover on busy cores.
 # "ADDRESS TOKEN" stands for the last invitation. With SYSTEMD_ROOT, the hosts are those of systemd-hosts.sh.
 set -euo pipefail
 shopt -s extglob
@@ -81,6 +82,7 @@ reboot_host() { kill_host "$1"; }
 # run HOST COMMAND: in the background, as in a terminal of its own.
 run() {
   finish
+  [[ $1 != primary ]] || set -- "$(last_printed 's/.*it runs on (\w+).*/\1/p')" "$2"
   [[ $2 != *'ADDRESS TOKEN'* ]] || set -- "$1" "${2/ADDRESS TOKEN/$(last_invitation)}"
   last=("$@")
   printf '[%d s] %s$ %s\n' "$SECONDS" "$1" "$2"
@@ -95,10 +97,13 @@ run() {
   process=$!
 }
 
-last_invitation() {
+# last_printed SCRIPT: the last line that sed makes of all outputs.
+last_printed() {
   # shellcheck disable=SC2011  # the names are plain
-  ls -tr "$FOLDER"/output-* | xargs -d '\n' sed -nE 's/.* host join (\S+ [0-9a-f]+)$/\1/p' | tail -n 1
+  ls -tr "$FOLDER"/output-* | xargs -d '\n' sed -nE "$1" | tail -n 1
 }
+
+last_invitation() { last_printed 's/.* host join (\S+ [0-9a-f]+)$/\1/p'; }
 
 open_session() {
   mkfifo "$FOLDER/keys"
@@ -124,7 +129,10 @@ finish() {
 
 fail() {
   printf '%s; its output:\n' "$1"
+  [[ -s $output ]] || output=${earlier:-$output}
   tail -n 40 "$output"
+  printf 'The last lines of the replicas: ' # in one line, because a report of CI may show only the last few
+  find "$FOLDER" -name replica.log -print0 | xargs -0r tail -qn 4 | sort | tail -n 8 | cut -c 1-200 | paste -sd '|'
   exit 1
 }
 
@@ -143,6 +151,7 @@ expect() {
   until has_printed "$1"; do
     if [[ $ended == yes && ${last[1]} =~ ^((./|sudo\ )vmft\ (status|ps|logs|disk info)|curl\ -s\ localhost:7400/|sudo\ journalctl) ]]; then
       sleep 1          # each attempt takes a core from the hosts
+      earlier=$output
       run "${last[@]}" # a query of vmft: a change may take some seconds. A request to a guest gets one attempt.
       silent=no ended=no
     fi
@@ -150,6 +159,7 @@ expect() {
     kill -0 "$process" 2>/dev/null || ended=yes # look once more
     sleep 0.1
   done
+  earlier=
 }
 
 # shellcheck source=/dev/null
@@ -163,7 +173,7 @@ done
 silent=no
 block=no # whether this is a block with prompts
 while IFS= read -r line; do
-  if [[ $line =~ ^\ {4}(a|b|c|witness|client|admin)\$\ (.*) ]]; then
+  if [[ $line =~ ^\ {4}(a|b|c|primary|witness|client|admin)\$\ (.*) ]]; then
     block=yes
     run "${BASH_REMATCH[1]}" "${BASH_REMATCH[2]}"
   elif [[ $line =~ ^\ {4}postgres=\*?#\ (.*) ]]; then
