@@ -14,7 +14,6 @@ import vmft.core.Note;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
 import vmft.engine.GuestClock;
-import vmft.engine.StopReason;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.OutputKind;
@@ -51,20 +50,12 @@ public final class LiveReplica extends Replica {
   /** How soon a guest that waits for the host's files and pipes is tried again. */
   private static final long HOST_POLL = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /**
-   * The time to a batch within which a run ends at a count, and not at an alarm. The guest usually
-   * stands before then, and the alarm's thread would have woken up twice for nothing.
-   */
-  private static final long SHORT_RUN_THRESHOLD = TimeUnit.MILLISECONDS.toNanos(1);
-
-  /** The length of such a run, which is some tenths of a millisecond. */
-  private static final long SHORT_RUN_INSTRUCTIONS = 250_000;
-
   private final LiveProtocol protocol;
   private LiveDisk disk;
   private final InputQueue inputs = new InputQueue(this::tellOperator);
   private final Recorder recorder;
   private final RunLoop loop;
+  private final LiveRun run;
   private final GuestClock clock;
   final DiskHandOver diskHandOver;
   private final SnapshotSender snapshots;
@@ -103,12 +94,6 @@ public final class LiveReplica extends Replica {
   /** When the last turn began, if the guest has run on since. */
   private long runningSince = NOT_RUNNING;
 
-  /** The count at which the present shared run has begun; {@link #NOT_RUNNING} outside of one. */
-  private long sharedFrom = NOT_RUNNING;
-
-  /** When the present run must end, whatever other threads do meanwhile. */
-  private long runEndsAt;
-
   /**
    * What the machine has exchanged with the outside before this replica runs it.
    *
@@ -135,15 +120,13 @@ public final class LiveReplica extends Replica {
     this.recorder =
         new Recorder(inputs, clock, ports::randomBytes, this::record, digests, machine.count());
     this.loop = new RunLoop(machine, recorder, this::onOutput, past.consoleTaken());
+    this.run = new LiveRun(machine, ports, protocol);
     this.diskHandOver = new DiskHandOver(machine, ports, protocol, this::onDiskAnswer);
     this.snapshots = new SnapshotSender(this, protocol, recorder, address);
     this.debugging = new DebugControl(this, recorder, loop, inputs, clock);
     this.watchdog =
         ports.watchdog().map(it -> new Watchdog(it, () -> consoleTail().last())).orElse(null);
     machine.answerLive(clock);
-    if (ports.canShareRuns()) {
-      protocol.allowSharedRuns();
-    }
   }
 
   private final class WatchedGuest implements Watchdog.Guest {
@@ -394,9 +377,7 @@ public final class LiveReplica extends Replica {
   private void advanceStore(long now) {
     if (durability.exists()) {
       long ticks = Math.max(clock.ticksAt(now), clock.seenTicks());
-      // The log lacks the clock reads of a shared run, so it reaches only to where that has begun.
-      long horizon = sharedFrom == NOT_RUNNING ? machine.count() : sharedFrom;
-      protocol.onStored(durability.advance(now, protocol.logEnd(), horizon, ticks));
+      protocol.onStored(durability.advance(now, protocol.logEnd(), run.horizon(), ticks));
     }
   }
 
@@ -405,12 +386,12 @@ public final class LiveReplica extends Replica {
    */
   @Override
   public boolean needsTurn(long now) {
-    return state() != ReplicaState.PRIMARY || (!guestIsIdle && sharedFrom == NOT_RUNNING);
+    return state() != ReplicaState.PRIMARY || (!guestIsIdle && !run.isShared());
   }
 
   private long guestDue(long now) {
     if (mayRun()) {
-      return Math.min(recorder.timerDue(machine), ownDeadline());
+      return timersDue();
     }
     if (isDead()) {
       return watchdog.nextDeadline();
@@ -419,9 +400,10 @@ public final class LiveReplica extends Replica {
     return waitsForHost ? now + HOST_POLL : Long.MAX_VALUE;
   }
 
-  /** When this class needs its next turn while the guest may run. */
-  private long ownDeadline() {
-    return watchdog == null ? announceAt : Math.min(announceAt, watchdog.nextDeadline());
+  /** When the guest's timer or this class needs the next turn, while the guest may run. */
+  private long timersDue() {
+    long own = watchdog == null ? announceAt : Math.min(announceAt, watchdog.nextDeadline());
+    return Math.min(recorder.timerDue(machine), own);
   }
 
   private boolean isDead() {
@@ -451,7 +433,7 @@ public final class LiveReplica extends Replica {
     boolean follows = protocol.maySetWallClock() && !debugging.keepsMachine();
     recorder.followWallClock(follows ? ports.wallClockAt(now) : OptionalLong.empty(), now);
     markTime(now);
-    RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE, limit -> run(limit, now));
+    RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE, limit -> run.until(limit, timersDue(), now));
     if (machine.poweredOff()) {
       markTime(ports.marks().timeAfter(now));
     }
@@ -490,32 +472,12 @@ public final class LiveReplica extends Replica {
     ports.tether().onClock(machine.count(), ticks);
   }
 
-  private StopReason run(long limit, long now) {
-    runEndsAt =
-        Math.min(protocol.runDeadline(now), Math.min(recorder.timerDue(machine), ownDeadline()));
-    long deadline = Math.min(runEndsAt, protocol.nextDeadline());
-    if (!protocol.sharesRun()) {
-      ports.stopGuestAt(deadline);
-      return machine.run(limit);
-    }
-    sharedFrom = machine.count();
-    boolean isShort = deadline - now <= SHORT_RUN_THRESHOLD && !protocol.isBusy();
-    ports.beginSharedRun();
-    try {
-      ports.stopGuestAt(isShort ? runEndsAt : deadline); // only now, because it may ring at once
-      return machine.run(isShort ? Math.min(limit, sharedFrom + SHORT_RUN_INSTRUCTIONS) : limit);
-    } finally {
-      ports.endSharedRun();
-      sharedFrom = NOT_RUNNING;
-    }
-  }
-
   @Override
   public long duringRun(long now) {
     milestones.now = now;
-    long next = protocol.duringRun(now, sharedFrom);
+    long next = run.sendBatches(now);
     carryOutActions();
-    return Math.min(next, runEndsAt);
+    return next;
   }
 
   /** Whether the machine is on, and no backup follows it that is ready to continue it. */

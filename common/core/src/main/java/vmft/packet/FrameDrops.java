@@ -1,19 +1,20 @@
 package vmft.packet;
 
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import vmft.core.Note;
 
 /**
  * Tells the operator about dropped frames: the first, the tenth, the hundredth, and so on. Bugs are
- * counted separately, so that ordinary drops never hide the first one. Confined to one thread.
+ * counted separately, so that ordinary drops never hide the first one. Thread-safe.
  */
 public final class FrameDrops {
   private final String direction;
   private final Consumer<Note> notes;
-  private long drops;
-  private long bugs;
+  private final AtomicLong drops = new AtomicLong();
+  private final AtomicLong bugs = new AtomicLong();
 
   private FrameDrops(String direction, Consumer<Note> notes) {
     this.direction = direction;
@@ -32,7 +33,7 @@ public final class FrameDrops {
    * @param reason a format for the values
    */
   public void add(String reason, Object... values) {
-    report(++drops, reason, values);
+    report(drops.incrementAndGet(), reason, values);
   }
 
   /**
@@ -49,7 +50,11 @@ public final class FrameDrops {
       return Optional.of(work.get());
     } catch (RuntimeException | AssertionError e) {
       String place = e.getStackTrace().length == 0 ? "" : " at " + e.getStackTrace()[0];
-      report(++bugs, "%s%s. This is a bug in vmft", e.toString().replace('\n', ' '), place);
+      report(
+          bugs.incrementAndGet(),
+          "%s%s. This is a bug in vmft",
+          e.toString().replace('\n', ' '),
+          place);
       return Optional.empty();
     }
   }

@@ -172,11 +172,7 @@ final class HostPorts implements ReplicaPorts, AutoCloseable {
 
   @Override
   public void flushOutputs() {
-    if (!agent.isRunShared()) {
-      network.flush();
-    } else if (network.takeUnflushed()) {
-      agent.write(world.uplink()::flush);
-    }
+    network.flush(agent::write);
   }
 
   /** Keeps the console history in step, for consoles that move to this replica after a takeover. */

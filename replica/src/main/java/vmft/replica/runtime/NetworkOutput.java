@@ -1,5 +1,6 @@
 package vmft.replica.runtime;
 
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import vmft.core.Note;
 import vmft.log.LogEntry.OutputKind;
@@ -32,20 +33,18 @@ final class NetworkOutput {
                 : uplink.sendLater(output.data()));
   }
 
-  void flush() {
-    if (takeUnflushed()) {
-      drops.guard(
-          () -> {
-            uplink.flush();
-            return true;
-          });
+  /**
+   * @param writer makes the system call, maybe later; see {@link ReplicaAgent#write}
+   */
+  void flush(Executor writer) {
+    if (unflushed) {
+      unflushed = false;
+      writer.execute(() -> drops.guard(this::flushUplink));
     }
   }
 
-  /** Whether frames wait for the uplink's flush, which the caller takes over. */
-  boolean takeUnflushed() {
-    boolean waited = unflushed;
-    unflushed = false;
-    return waited;
+  private boolean flushUplink() {
+    uplink.flush();
+    return true;
   }
 }

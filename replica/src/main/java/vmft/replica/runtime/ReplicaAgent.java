@@ -134,10 +134,6 @@ final class ReplicaAgent implements AutoCloseable {
     isRunShared = false;
   }
 
-  boolean isRunShared() {
-    return isRunShared;
-  }
-
   /** Makes a system call. During a shared run that comes later, or the guest might wait for it. */
   void write(Runnable call) {
     if (isRunShared) {

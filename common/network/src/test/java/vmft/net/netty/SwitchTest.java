@@ -212,6 +212,23 @@ class SwitchTest {
   }
 
   @Test
+  void localCableCarriesFramesBothWaysButNoTerm() throws Exception {
+    SwitchServer server = start(Optional.empty());
+    Cable client = attach(server);
+    BlockingQueue<byte[]> received = new LinkedBlockingQueue<>();
+    byte[] answer = frame(GUEST, CLIENT, 100);
+    try (LocalCable cable = new LocalCable(server, received::add)) {
+      assertThat(cable.send(TermFrame.encode(new Term("m", 9)))).as("a guest's term").isFalse();
+      assertThat(cable.send(answer)).isTrue();
+      assertThat(client.next()).isEqualTo(answer);
+
+      client.port.send(frame(CLIENT, GUEST, 200));
+      assertThat(received.poll(DEADLINE.toMillis(), TimeUnit.MILLISECONDS)).hasSize(200);
+    }
+    assertThat(server.ports()).hasSize(1);
+  }
+
+  @Test
   void garbageClosesOnlyItsOwnPort() throws Exception {
     SwitchServer server = start(Optional.empty());
     Cable a = attach(server);

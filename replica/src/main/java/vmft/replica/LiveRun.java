@@ -1,0 +1,83 @@
+package vmft.replica;
+
+import java.util.concurrent.TimeUnit;
+import vmft.engine.StopReason;
+import vmft.protocol.LiveProtocol;
+import vmft.replay.ReplayableMachine;
+
+/**
+ * The run of a live guest from one stop to the next. If the protocol {@linkplain
+ * LiveProtocol#sharesRun shares} it, other threads use the replica meanwhile. They must not touch
+ * the machine, so they learn its count from here.
+ */
+final class LiveRun {
+  private static final long NOT_SHARED = Long.MIN_VALUE;
+
+  /**
+   * The time to a batch within which a run ends at a count, and not at an alarm. The guest usually
+   * stands before then, and the alarm's thread would have woken up twice for nothing.
+   */
+  private static final long SHORT_RUN_THRESHOLD = TimeUnit.MILLISECONDS.toNanos(1);
+
+  /** The length of such a run, which is some tenths of a millisecond. */
+  private static final long SHORT_RUN_INSTRUCTIONS = 250_000;
+
+  private final ReplayableMachine machine;
+  private final ReplicaPorts ports;
+  private final LiveProtocol protocol;
+
+  /** The count at which the present shared run has begun. */
+  private long sharedFrom = NOT_SHARED;
+
+  /** When the present run must end, whatever other threads do meanwhile. */
+  private long endsAt;
+
+  LiveRun(ReplayableMachine machine, ReplicaPorts ports, LiveProtocol protocol) {
+    this.machine = machine;
+    this.ports = ports;
+    this.protocol = protocol;
+    if (ports.canShareRuns()) {
+      protocol.allowSharedRuns();
+    }
+  }
+
+  /**
+   * Runs the guest.
+   *
+   * @param limit the count at which it stops at the latest
+   * @param due when the replica needs its next turn, apart from the protocol
+   */
+  StopReason until(long limit, long due, long now) {
+    endsAt = Math.min(protocol.runDeadline(now), due);
+    long deadline = Math.min(endsAt, protocol.nextDeadline());
+    if (!protocol.sharesRun()) {
+      ports.stopGuestAt(deadline);
+      return machine.run(limit);
+    }
+    sharedFrom = machine.count();
+    boolean isShort = deadline - now <= SHORT_RUN_THRESHOLD && !protocol.isBusy();
+    ports.beginSharedRun();
+    try {
+      ports.stopGuestAt(isShort ? endsAt : deadline); // only now, because it may ring at once
+      return machine.run(isShort ? Math.min(limit, sharedFrom + SHORT_RUN_INSTRUCTIONS) : limit);
+    } finally {
+      ports.endSharedRun();
+      sharedFrom = NOT_SHARED;
+    }
+  }
+
+  /** Sends the batches that are due in a shared run, and returns when to call this again. */
+  long sendBatches(long now) {
+    return Math.min(protocol.duringRun(now, sharedFrom), endsAt);
+  }
+
+  /** Whether the guest runs right now, on another thread than the caller's. */
+  boolean isShared() {
+    return sharedFrom != NOT_SHARED;
+  }
+
+  /** The count up to which the log is complete. It lacks the clock reads of a run until its end. */
+  long horizon() {
+    return isShared() ? sharedFrom : machine.count();
+  }
+}
