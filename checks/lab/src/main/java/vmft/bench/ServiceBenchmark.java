@@ -145,22 +145,20 @@ record ServiceBenchmark(
   private List<String> command(String contender, int port) throws IOException {
     Path data = Files.createTempDirectory(lineup.bench().scratch(""), "data");
     if (contender.equals(Lineup.NATIVE)) {
-      return Programs.concat(
-          List.of("env", "VMFT_VOLUME=" + data),
-          packagesOf(contender).command(service.script("", "serve", port)));
+      return nativeServer(data, "127.0.0.1", port);
     }
     if (contender.equals(PASST)) {
       String script =
           """
           touch "$0" && unshare --net="$0" true
           pasta -fq4 --runas 0 --netns-only --no-netns-quit --config-net -i eth0 -a 10.0.2.15 -g 10.0.2.2 -t %d --netns "$0" &
-          exec nsenter --net="$0" env SERVER=0.0.0.0 "$@"
+          exec nsenter --net="$0" "$@"
           """
               .formatted(port);
       return Programs.concat(
           Programs.concat(
-              Lab.on("a"), "unshare", "--mount", "sh", "-ec", script, data + "/network"),
-          command(Lineup.NATIVE, port));
+              Lab.on("a"), "unshare", "--mount", "sh", "-ec", script, data + ".network"),
+          nativeServer(data, "0.0.0.0", port));
     }
     Path image = data.resolve("volume.img");
     DurableFile.resize(image, 1L << 30);
@@ -175,6 +173,13 @@ record ServiceBenchmark(
     return lineup.vmft(
         contender,
         guest.arguments("run", List.of(service.publication(port), "--disk=" + image + ",mode=rw")));
+  }
+
+  private List<String> nativeServer(Path data, String address, int port) throws IOException {
+    List<String> server =
+        Programs.concat(List.of("env", "SERVER=" + address), service.script("", "serve", port));
+    return Programs.concat(
+        List.of("env", "VMFT_VOLUME=" + data), packagesOf(Lineup.NATIVE).command(server));
   }
 
   /** An option of {@code up}, and where clients then connect. */
