@@ -67,7 +67,8 @@ public final class SoakConnectionsCommand extends LabSoak {
       names = "--outages",
       paramLabel = "SECONDS",
       split = ",",
-      description = "Lengths of the outages, each 1 to 600 (default 1,5,30, with --quick 1).")
+      description =
+          "Lengths of the outages, each 1 to 600 (default 1,5,30, with --quick 1). After 120, published ports refuse new clients.")
   private List<Integer> outages;
 
   @Option(

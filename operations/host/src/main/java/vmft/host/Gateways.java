@@ -1,6 +1,7 @@
 package vmft.host;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ final class Gateways implements AutoCloseable {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final Hosts hosts;
+  private final GatewayUplink.Site site;
   private final GatewayServer server;
   private final HostAndPort address;
   private final Consumer<String> notes;
@@ -44,7 +46,9 @@ final class Gateways implements AutoCloseable {
   /**
    * @throws IOException with one line if no port is free for replicas
    */
-  Gateways(Hosts hosts, TlsSettings tls, Consumer<String> notes) throws IOException {
+  Gateways(Hosts hosts, TlsSettings tls, Duration silenceLimit, Consumer<String> notes)
+      throws IOException {
+    this.site = GatewayUplink.Site.everyHost(silenceLimit);
     this.hosts = hosts;
     this.notes = notes;
     HostAndPort wanted = Ports.forGateway(hosts);
@@ -110,7 +114,7 @@ final class Gateways implements AutoCloseable {
   private void open(String machine, List<Publication> ports) {
     SwitchServer own = server.newSwitch();
     try {
-      GatewayUplink uplink = GatewayUplink.start(ports, GatewayUplink.Site.EVERY_HOST, own, notes);
+      GatewayUplink uplink = GatewayUplink.start(ports, site, own, notes);
       server.open(hosts.machine(machine), own, uplink::fault);
       open.put(machine, new Open(ports, own, uplink));
       failed.remove(machine);

@@ -112,7 +112,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
             it -> notes.accept(it.machine() + ": " + it.sentence(registry.hosts().self())));
     this.gateways =
         service.publishes(registry.hosts())
-            ? Optional.of(new Gateways(registry.hosts(), registry.tls(), notes))
+            ? Optional.of(
+                new Gateways(registry.hosts(), registry.tls(), service.silenceLimit(), notes))
             : Optional.empty();
     this.files = witness ? Optional.empty() : offerFiles(neighbours());
     threads.execute(new ScrubLoop(neighbours()));

@@ -120,8 +120,7 @@ final class DatagramForwarder {
    */
   void fromGuest(Flow flow, byte[] data, boolean mayBegin) {
     Client client = clients.get(flow);
-    boolean mayAnswerAnotherHost =
-        site == GatewayUplink.Site.EVERY_HOST && publishedPorts.contains(flow.guestPort());
+    boolean mayAnswerAnotherHost = site.isEveryHost() && publishedPorts.contains(flow.guestPort());
     if (client != null) {
       client.socket.send(new Message(client.address, client.source, data));
     } else if (ownFlows.containsKey(flow) || (mayBegin && !mayAnswerAnotherHost)) {

@@ -114,8 +114,7 @@ final class Gateway implements AutoCloseable {
       poller.close();
       throw e;
     }
-    guest =
-        new GuestLink(poller, new GatewayPort(site == GatewayUplink.Site.SINGLE_SWITCH), toSwitch);
+    guest = new GuestLink(poller, new GatewayPort(!site.isEveryHost()), toSwitch);
     tcp = new TcpForwarder(poller, namespace, guest, nameServers, site, this::warn);
     datagrams = new DatagramForwarder(poller, guest, site, this::warn);
     dns = new DnsForwarder(poller, guest, nameServers);
@@ -366,7 +365,7 @@ final class Gateway implements AutoCloseable {
     if (tcp.isMachineStopped()) {
       guest.forgetSilence();
     }
-    boolean lost = site == GatewayUplink.Site.EVERY_HOST && guest.isLost();
+    boolean lost = site.isEveryHost() && guest.isSilentFor(site.patience());
     if (lost && !refuses) {
       tcp.unpublish();
     } else if (!lost && refuses) {

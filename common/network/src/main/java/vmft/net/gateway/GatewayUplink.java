@@ -2,6 +2,8 @@ package vmft.net.gateway;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -15,12 +17,27 @@ import vmft.net.netty.SwitchServer;
 public final class GatewayUplink implements AutoCloseable {
   private static final long RESTART_DELAY_MILLIS = 500;
 
-  /** Where a machine has gateways. */
-  public enum Site {
+  /**
+   * Where a machine has gateways.
+   *
+   * @param isEveryHost if so, a frame of the guest may be meant for another gateway
+   * @param patience the guest's silence after which each of those refuses new clients
+   */
+  public record Site(boolean isEveryHost, Duration patience) {
+    /** Twice the silence limit that busy replicas reach by themselves. */
+    private static final Duration MIN_PATIENCE = Duration.ofSeconds(20);
+
     /** The gateway is at one switch, which other hosts than the guest may use, too. */
-    SINGLE_SWITCH,
-    /** Every host has a gateway, so a frame of the guest may be meant for another one. */
-    EVERY_HOST
+    public static final Site SINGLE_SWITCH = new Site(false, MIN_PATIENCE);
+
+    /**
+     * Returns the site of a host's gateway, which outwaits a takeover.
+     *
+     * @param silenceLimit that the operator has given to the host's replicas
+     */
+    public static Site everyHost(Duration silenceLimit) {
+      return new Site(true, Collections.max(List.of(MIN_PATIENCE, silenceLimit.multipliedBy(2))));
+    }
   }
 
   private volatile List<Publication> publications;

@@ -2,6 +2,7 @@ package vmft.net.gateway;
 
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
@@ -27,9 +28,6 @@ final class GuestLink {
 
   /** Silence until the guest is asked. A live replica announces it every second. */
   private static final long SUSPICION_MILLIS = 3_000;
-
-  /** Silence until the guest counts as lost. Twice the longest silence limit of the replicas. */
-  private static final long LOSS_MILLIS = 20_000;
 
   private static final byte DESTINATION_UNREACHABLE = 3;
   private static final byte HOST_UNREACHABLE = 1;
@@ -64,9 +62,8 @@ final class GuestLink {
     poller.after(interval, this::watchGuest);
   }
 
-  /** Whether the guest has been silent for longer than a takeover takes. */
-  boolean isLost() {
-    return silentMillis > LOSS_MILLIS;
+  boolean isSilentFor(Duration time) {
+    return silentMillis > time.toMillis();
   }
 
   /** Excuses the silence so far. */

@@ -121,7 +121,7 @@ final class TcpForwarder {
     boolean isOwn = verdict != OwnConnections.Verdict.FOREIGN;
     if (connection != null && !connection.relayed) {
       connection.duringHandshake(segment, isOwn);
-    } else if (isOwn || site == GatewayUplink.Site.SINGLE_SWITCH) {
+    } else if (isOwn || !site.isEveryHost()) {
       lateAcks.fromGuest(flow, segment);
       namespace.send(segment.bytes());
     }

@@ -143,6 +143,12 @@ class GatewayTest {
   }
 
   @Test
+  void hostWithALongSilenceLimitOutwaitsItsTakeovers() {
+    assertThat(GatewayUplink.Site.everyHost(Duration.ofMillis(500)).patience()).hasSeconds(20);
+    assertThat(GatewayUplink.Site.everyHost(Duration.ofSeconds(60)).patience()).hasSeconds(120);
+  }
+
+  @Test
   void resetThatAnOutageHasLostIsRepeated() throws Exception {
     Ends ends = connect(false);
     CountDownLatch lost = new CountDownLatch(1);
@@ -302,7 +308,7 @@ class GatewayTest {
                     () ->
                         new Gateway(
                             ports,
-                            GatewayUplink.Site.EVERY_HOST,
+                            GatewayUplink.Site.everyHost(Duration.ZERO),
                             new NameServers(resolvConf),
                             frame -> {},
                             note -> {})))

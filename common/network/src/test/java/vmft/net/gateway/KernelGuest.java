@@ -10,6 +10,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -106,7 +107,7 @@ final class KernelGuest implements AutoCloseable {
             () ->
                 new GatewayUplink(
                     ports,
-                    GatewayUplink.Site.EVERY_HOST,
+                    GatewayUplink.Site.everyHost(Duration.ZERO),
                     new NameServers(resolvConf),
                     own,
                     notes::add));
