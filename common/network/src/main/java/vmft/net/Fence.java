@@ -4,8 +4,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.packet.MacAddress;
@@ -94,7 +96,23 @@ final class Fence {
         mailbox.frames.clear();
       }
     }
-    return taken;
+    return withoutOvertakenSyns(taken);
+  }
+
+  /**
+   * Leaves out each SYN that would arrive after a later segment of its connection. After a FIN, a
+   * guest's conntrack takes it for a new connection, and drops the rest of the real one.
+   */
+  private static List<byte[]> withoutOvertakenSyns(List<byte[]> newestFirst) {
+    Set<Flow> seen = new HashSet<>();
+    List<byte[]> kept = new ArrayList<>();
+    for (byte[] frame : newestFirst) {
+      boolean isNewest = Flow.toGuest(frame).map(seen::add).orElse(true);
+      if (isNewest || Segment.parse(frame).filter(Segment::opens).isEmpty()) {
+        kept.add(frame);
+      }
+    }
+    return kept;
   }
 
   /** Whether the switch forwards what this port sends. */

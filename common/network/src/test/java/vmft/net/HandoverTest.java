@@ -3,6 +3,7 @@ package vmft.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -10,6 +11,7 @@ import vmft.core.Term;
 import vmft.packet.EthernetFrame;
 import vmft.packet.Ipv4Packet;
 import vmft.packet.MacAddress;
+import vmft.packet.TcpSegment;
 
 class HandoverTest {
   private static final MacAddress GUEST = new MacAddress(0x5254_0012_3456L);
@@ -100,9 +102,28 @@ class HandoverTest {
     assertThat(core.show(BACKUP, SECOND, 300_000)).containsExactly(missed);
   }
 
+  @Test
+  void synDoesNotFollowLaterSegmentsOfItsConnection() {
+    byte[] data = segment(1000, Segment.ACK, 1);
+    byte[] fin = segment(1000, Segment.ACK | TcpSegment.FIN, 2);
+    byte[] otherSyn = segment(1001, TcpSegment.SYN, 0);
+    for (byte[] frame : List.of(otherSyn, segment(1000, TcpSegment.SYN, 0), data, fin)) {
+      core.forward(CLIENTS_PORT, frame, 10);
+    }
+    assertThat(core.show(BACKUP, SECOND, 100)).containsExactly(fin, data, otherSyn);
+  }
+
   private static byte[] segment(int sequence) {
+    return segment(0, Segment.ACK, sequence);
+  }
+
+  private static byte[] segment(int port, int flags, int sequence) {
     byte[] header =
-        ByteBuffer.allocate(20).putInt(4, sequence).putShort(12, (short) 0x5010).array();
+        ByteBuffer.allocate(20)
+            .putShort(0, (short) port)
+            .putInt(4, sequence)
+            .putShort(12, (short) (0x5000 | flags))
+            .array();
     return new Ipv4Packet(GatewayPort.GATEWAY, GatewayPort.GUEST, Ipv4Packet.TCP, header)
         .toFrame(CLIENT, GUEST)
         .encode();
