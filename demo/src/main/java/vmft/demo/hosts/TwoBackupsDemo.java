@@ -65,7 +65,7 @@ public record TwoBackupsDemo(Path folder, Screen screen, String guest, int clien
     screen.conclude(
         proof,
         Demo.text(
-            "two primaries died in a row; nothing was lost, and clients waited at most %.1f s at the takeovers.",
+            "two primaries died in a row; nothing was lost, and clients waited at most %.2f s at the takeovers.",
             pause / 1e3));
     return new Results(proof.passed(), pause, proof.checks());
   }

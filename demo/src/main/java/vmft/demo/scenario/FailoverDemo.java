@@ -163,7 +163,7 @@ public abstract class FailoverDemo extends Demo {
     screen.verdict(
         result.verdict(),
         text(
-            "%s, and clients waited at most %.1f s at the %s.",
+            "%s, and clients waited at most %.2f s at the %s.",
             proof, pause, result.survivor().equals("backup") ? "takeover" : "failure"));
     screen.nextSteps(nextSteps(pair));
     return result;

@@ -10,6 +10,7 @@ import vmft.core.VmftException;
 import vmft.find.FoundMachine;
 import vmft.find.Machines;
 import vmft.host.commands.ListedRoute;
+import vmft.host.decisions.Health;
 import vmft.host.records.Blueprint;
 import vmft.local.LocalMachine;
 import vmft.mail.GuestCommand;
@@ -41,6 +42,11 @@ record ServiceAccess(String name, String service, boolean outside, Machines mach
 
   int with(Action action) throws InterruptedException {
     FoundMachine machine = machines.findExact(name);
+    machine
+        .checkup()
+        .filter(it -> it.health().level() == Health.Level.PAUSED)
+        .ifPresent(
+            it -> machines.notes().accept("This may have to wait, because " + it.sentence()));
     boolean hasServices =
         machine.checkup().isPresent()
             ? machine.requireCheckup().machine().has(Blueprint::hasServices)
@@ -58,7 +64,8 @@ record ServiceAccess(String name, String service, boolean outside, Machines mach
    */
   private String choose(boolean hasServices, FoundMachine machine) throws InterruptedException {
     if (machine.live().hasDeadGuest()) {
-      throw new VmftException(Failure.UNREACHABLE, name + ": " + machine.live().death().sentence());
+      String death = machine.live().death().sentence().replace(" NAME ", " " + name + " ");
+      throw new VmftException(Failure.UNREACHABLE, name + ": " + death);
     }
     ServicesReport report = machine.live().services();
     long begin = System.nanoTime();

@@ -221,7 +221,8 @@ public record Machines(
   }
 
   private List<ReplicaReport> replicas() {
-    String silent = "process %d does not answer: it is frozen, or this host is very busy";
+    String silent =
+        "process %d does not answer: it is frozen, or this host is very busy. It may belong to any machine here";
     try {
       return ControlSocket.findReplicas(PATIENCE, it -> notes.accept(silent.formatted(it)));
     } catch (IOException e) {

@@ -163,7 +163,9 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
             .formatted(
                 machine,
                 state,
-                gaps.stream().map(Gap::text).collect(Collectors.joining(". Also, ")));
+                gaps.stream()
+                    .map(it -> it.text().replace(" NAME ", " " + machine + " ")) // a guest's advice
+                    .collect(Collectors.joining(". Also, ")));
   }
 
   public static Health of(MachineRecord machine, Evidence seen) {

@@ -185,6 +185,13 @@ class HealthTest {
   }
 
   @Test
+  void adviceNamesItsMachine() {
+    Reach reach = new Reach(true, List.of(), "type vmft stop NAME --power-off");
+    Health health = ofOnly(Situation.protectedWith(Map.of()), ReplicaState.PRIMARY, reach);
+    assertThat(health.sentence("shop", "")).contains("vmft stop shop --power-off");
+  }
+
+  @Test
   void clientsWaitForAClaimForTheDiskAndForTheNetwork() {
     Situation pair = Situation.protectedWith(Map.of(Setting.BRIDGE, "br0"));
     ReplicaState primary = ReplicaState.PRIMARY;
