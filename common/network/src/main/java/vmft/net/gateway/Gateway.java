@@ -365,7 +365,7 @@ final class Gateway implements AutoCloseable {
     if (tcp.isMachineStopped()) {
       guest.forgetSilence();
     }
-    boolean lost = site.isEveryHost() && guest.isSilentFor(site.patience());
+    boolean lost = site.isEveryHost() && guest.isSilentFor(site.lossTimeout());
     if (lost && !refuses) {
       tcp.unpublish();
     } else if (!lost && refuses) {

@@ -21,14 +21,14 @@ public final class GatewayUplink implements AutoCloseable {
    * Where a machine has gateways.
    *
    * @param isEveryHost if so, a frame of the guest may be meant for another gateway
-   * @param patience the guest's silence after which each of those refuses new clients
+   * @param lossTimeout the guest's silence after which each of those refuses new clients
    */
-  public record Site(boolean isEveryHost, Duration patience) {
-    /** Twice the silence limit that busy replicas reach by themselves. */
-    private static final Duration MIN_PATIENCE = Duration.ofSeconds(20);
+  public record Site(boolean isEveryHost, Duration lossTimeout) {
+    /** The least timeout, which is twice the silence limit that busy replicas can reach. */
+    private static final Duration MIN_LOSS_TIMEOUT = Duration.ofSeconds(20);
 
     /** The gateway is at one switch, which other hosts than the guest may use, too. */
-    public static final Site SINGLE_SWITCH = new Site(false, MIN_PATIENCE);
+    public static final Site SINGLE_SWITCH = new Site(false, MIN_LOSS_TIMEOUT);
 
     /**
      * Returns the site of a host's gateway, which outwaits a takeover.
@@ -36,7 +36,8 @@ public final class GatewayUplink implements AutoCloseable {
      * @param silenceLimit that the operator has given to the host's replicas
      */
     public static Site everyHost(Duration silenceLimit) {
-      return new Site(true, Collections.max(List.of(MIN_PATIENCE, silenceLimit.multipliedBy(2))));
+      return new Site(
+          true, Collections.max(List.of(MIN_LOSS_TIMEOUT, silenceLimit.multipliedBy(2))));
     }
   }
 

@@ -144,8 +144,8 @@ class GatewayTest {
 
   @Test
   void hostWithALongSilenceLimitOutwaitsItsTakeovers() {
-    assertThat(GatewayUplink.Site.everyHost(Duration.ofMillis(500)).patience()).hasSeconds(20);
-    assertThat(GatewayUplink.Site.everyHost(Duration.ofSeconds(60)).patience()).hasSeconds(120);
+    assertThat(GatewayUplink.Site.everyHost(Duration.ofMillis(500)).lossTimeout()).hasSeconds(20);
+    assertThat(GatewayUplink.Site.everyHost(Duration.ofSeconds(60)).lossTimeout()).hasSeconds(120);
   }
 
   @Test
