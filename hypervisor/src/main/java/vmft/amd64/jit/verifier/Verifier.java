@@ -42,16 +42,23 @@ public final class Verifier implements CodeListener {
   /**
    * One piece of checked code.
    *
-   * @param places the positions of its instructions
-   * @param shapes their hashes when they were checked, without the parts that links change
+   * @param places the positions of its instructions, and then that of its end
+   * @param bytes its code when it was checked
    */
-  private record Piece(int end, int[] places, int[] shapes) {}
+  private record Piece(int[] places, byte[] bytes) {
+    int end() {
+      return places[places.length - 1];
+    }
+  }
 
   /** The pieces by their first position. */
   private final TreeMap<Integer, Piece> pieces = new TreeMap<>();
 
   /** The positions at which instructions start. */
   private final BitSet starts = new BitSet();
+
+  /** The positions of jumps and calls with a fixed target. */
+  private final BitSet branches = new BitSet();
 
   /** The positions at which a jump has replaced other instructions. */
   private final BitSet redirected = new BitSet();
@@ -63,6 +70,20 @@ public final class Verifier implements CodeListener {
   private final BitSet withWindows = new BitSet();
 
   private final InstructionInfoFactory infos = new InstructionInfoFactory();
+
+  /** What {@link #decoder} reads. A new decoder costs more than several instructions. */
+  private ByteBuffer input = ByteBuffer.allocate(0);
+
+  private final Decoder decoder =
+      new Decoder(
+          64,
+          new CodeReader() {
+            @Override
+            public int readByte() {
+              return input.hasRemaining() ? input.get() & 0xff : -1;
+            }
+          });
+
   private Marks marks = new Marks();
   private int stubsEnd;
 
@@ -82,26 +103,34 @@ public final class Verifier implements CodeListener {
     if (start == end) {
       return;
     }
-    List<Instruction> instructions = decode(code, start, end);
+    byte[] bytes = bytes(code, start, end);
+    List<Instruction> instructions = new ArrayList<>();
+    for (int at = start; at < end; at = (int) decoder.getIP()) {
+      instructions.add(decode(bytes, start, at));
+    }
     Map.Entry<Integer, Piece> previous = pieces.lowerEntry(start);
-    if (previous != null && previous.getValue().end > start) { // its last jump has been replaced
+    if (previous != null && previous.getValue().end() > start) { // its last jump has been replaced
       Piece old = previous.getValue();
       int kept = old.places.length - 1;
-      if (old.places[kept] != start || withWindows.get(start) != usesWindows) {
+      if (old.places[kept - 1] != start || withWindows.get(start) != usesWindows) {
         throw new Rejection(instructions.get(0), "does not continue the code before it");
       }
-      pieces.put(previous.getKey(), new Piece(start, Arrays.copyOf(old.places, kept), old.shapes));
+      pieces.put(previous.getKey(), new Piece(Arrays.copyOf(old.places, kept), old.bytes));
     }
-    int[] places = instructions.stream().mapToInt(it -> (int) it.getIP()).toArray();
+    int[] places = new int[instructions.size() + 1];
     starts.clear(start, end);
-    Arrays.stream(places).forEach(starts::set);
+    for (int k = 0; k < instructions.size(); k++) {
+      places[k] = (int) instructions.get(k).getIP();
+      starts.set(places[k]);
+      branches.set(places[k], isBranch(instructions.get(k)));
+    }
+    places[instructions.size()] = end;
     withWindows.set(start, end, usesWindows);
     if (stubsEnd == 0) {
       stubsEnd = end;
     } else {
       new Rules(instructions, marks, usesWindows, stubsEnd, infos).check();
-      pieces.put(
-          start, new Piece(end, places, instructions.stream().mapToInt(Verifier::shape).toArray()));
+      pieces.put(start, new Piece(places, bytes));
     }
   }
 
@@ -124,31 +153,57 @@ public final class Verifier implements CodeListener {
     }
   }
 
-  private static int shape(Instruction i) {
-    boolean isLink = i.getOp0Kind() == OpKind.NEAR_BRANCH64 || Rules.comparesWithCodePage(i);
-    return isLink ? i.getCode() : i.hashCode();
+  private static boolean isBranch(Instruction i) {
+    return i.getOp0Kind() == OpKind.NEAR_BRANCH64;
   }
 
+  /** Returns a hash of an instruction, without the parts that links change. */
+  private static int shape(Instruction i) {
+    return isBranch(i) || Rules.comparesWithCodePage(i) ? i.getCode() : i.hashCode();
+  }
+
+  /**
+   * Decodes only what may have become wrong. The guest stands still meanwhile, and a pause of a
+   * second would cost a protected machine its partner.
+   */
   private void checkAgain(ByteBuffer code, Piece piece) {
-    for (int k = 0; k < piece.places.length; k++) {
+    int start = piece.places[0];
+    byte[] present = bytes(code, start, piece.end());
+    for (int k = 0; k + 1 < piece.places.length; k++) {
       int at = piece.places[k];
       if (!starts.get(at)) {
         continue;
       }
-      Instruction now = decoder(code, at, piece.end).decode();
-      if (now.isJccNear() && !marks.guarded.get(at) && shape(now) != piece.shapes[k]) {
-        now.negateConditionCode(); // an inverted branch, on which no check rests
+      int from = at - start;
+      int to = piece.places[k + 1] - start;
+      boolean isSame = Arrays.equals(present, from, to, piece.bytes, from, to);
+      boolean lacksExit = marks.accesses.get(at) && !marks.caught.get(at);
+      if (isSame && !lacksExit && !branches.get(at) && !redirected.get(at)) {
+        continue;
       }
-      if (redirected.get(at) ? !now.isJmpNear() : shape(now) != piece.shapes[k]) {
+      Instruction now = decode(present, start, at);
+      if (redirected.get(at)
+          ? !now.isJmpNear()
+          : !isSame && !isLinked(decode(piece.bytes, start, at), now)) {
         throw new Rejection(now, "has changed");
       }
-      if (marks.accesses.get(at) && !marks.caught.get(at)) {
+      if (lacksExit) {
         throw new Rejection(now, "has no exit for a fault");
       }
-      if (now.getOp0Kind() == OpKind.NEAR_BRANCH64) {
+      if (isBranch(now)) {
         checkTarget(now, now.getNearBranch64(), code.capacity());
       }
     }
+  }
+
+  /** Whether a link explains the difference between two instructions at one place. */
+  private boolean isLinked(Instruction before, Instruction now) {
+    if (before.isJccNear()
+        && !marks.guarded.get((int) now.getIP())
+        && shape(before) != shape(now)) {
+      before.negateConditionCode(); // an inverted branch, on which no check rests
+    }
+    return shape(before) == shape(now);
   }
 
   private void checkTarget(Instruction jump, long target, int codeBytes) {
@@ -164,27 +219,16 @@ public final class Verifier implements CodeListener {
     }
   }
 
-  private static Decoder decoder(ByteBuffer code, int start, int end) {
-    ByteBuffer bytes = code.duplicate().limit(end).position(start);
-    Decoder decoder =
-        new Decoder(
-            64,
-            new CodeReader() {
-              @Override
-              public int readByte() {
-                return bytes.hasRemaining() ? bytes.get() & 0xff : -1;
-              }
-            });
-    decoder.setIP(start);
-    return decoder;
+  private static byte[] bytes(ByteBuffer code, int start, int end) {
+    byte[] bytes = new byte[end - start];
+    code.get(start, bytes);
+    return bytes;
   }
 
-  private static List<Instruction> decode(ByteBuffer code, int start, int end) {
-    Decoder decoder = decoder(code, start, end);
-    List<Instruction> instructions = new ArrayList<>();
-    while (decoder.getIP() < end) {
-      instructions.add(decoder.decode());
-    }
-    return instructions;
+  /** Decodes the instruction at a position of code that begins at {@code start}. */
+  private Instruction decode(byte[] code, int start, int at) {
+    input = ByteBuffer.wrap(code).position(at - start);
+    decoder.setIP(at);
+    return decoder.decode();
   }
 }
