@@ -235,8 +235,10 @@ public final class ReplicaControl implements Responder, AutoCloseable {
 
   private MachineOffer offer() throws IOException {
     if (!replica.status().state().isLive()) {
+      HostAndPort partner = replica.partnerAddress();
       throw new IOException(
-          "it does not run the machine; ask the other replica, at " + replica.partnerAddress());
+          "it does not run the machine; ask the other replica"
+              + (partner == null ? "" : ", at " + partner));
     }
     String files = GuestFiles.parse(guestFiles).withSnapshot(null).text();
     return new MachineOffer(
