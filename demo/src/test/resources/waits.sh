@@ -3,13 +3,13 @@
 # It runs as the client of follow-guide.sh, on the hosts of hosts.md, and writes the results to FOLDER/waits.
 set -euo pipefail
 PROJECT=$FOLDER/project ADDRESS=10.77.0.50
-version=0 order=start-first memory=256
+version=0 order=start-first memory=256 updater=a
 
 vmft() { at a "./vmft $*"; }
 
 # up [OPTION]: each call is an update, because it changes a variable of the service.
 up() {
-  at a "VERSION=$((++version)) ORDER=$order ./vmft up web --arch amd64 --file $PROJECT/compose.yaml --memory $memory \
+  at "$updater" "VERSION=$((++version)) ORDER=$order ./vmft up web --arch amd64 --file $PROJECT/compose.yaml --memory $memory \
     --volume /volume:128M --address $ADDRESS --detach ${1-}"
 }
 
@@ -80,6 +80,7 @@ measure 'kill -9 of the primary' kill -9 "$(process_that 'runs it')"
 measure "power cut of the primary's host" cut_power "$(primary_host)"
 measure 'kernel panic' panic
 measure 'power cut of all hosts' cut_power a b c
+updater=$(primary_host) # a stopped machine takes a new guest only where its volume is
 vmft stop web
 up --durable
 await_protected

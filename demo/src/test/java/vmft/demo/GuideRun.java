@@ -25,6 +25,12 @@ final class GuideRun {
   /** What the hosts boot; empty for hosts without systemd. */
   String systemdRoot = "";
 
+  /**
+   * Whether the guide measures times. Its hosts then run ./vmft itself, because the processes of
+   * other tests lack Java's optimising compiler and verify all generated code.
+   */
+  boolean measures;
+
   GuideRun(Path folder) {
     this.folder = folder;
   }
@@ -63,6 +69,7 @@ final class GuideRun {
         JavaCommand.of(List.of(), List.of()).stream()
             .map(word -> "'" + word + "'")
             .collect(Collectors.joining(" "));
+    String plain = "env -u VMFT_JAVA_OPTS -u VMFT_EXTRA_JAVA_OPTS -u VMFT_CLASSPATH '" + VMFT + "'";
     Path file =
         Files.writeString(
             folder.resolve("vmft"),
@@ -71,7 +78,7 @@ final class GuideRun {
             [ "$1" != image ] || exec '%s' "$@"
             exec %s "$@"
             """
-                .formatted(VMFT, command));
+                .formatted(VMFT, measures ? plain : command));
     return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 }

@@ -16,6 +16,7 @@ class WaitsTest {
   void clientsAreServedAgainAfterEachEvent(@TempDir Path folder) throws Exception {
     LabTest.requireLab(folder.resolve("probe"));
     GuideRun guide = new GuideRun(folder);
+    guide.measures = true;
     guide.buildImage("--parts", "--arch", "amd64", "--package", "busybox-static");
     String commands =
         """

@@ -51,6 +51,7 @@ class YourVmTest {
             client$ cat $FOLDER/pauses >%s
         """
             .formatted(Path.of("target/pauses.txt").toAbsolutePath());
+    guide.measures = true;
     followWithDisk("lvm", List.of(Files.writeString(folder.resolve("large.md"), commands)));
   }
 
