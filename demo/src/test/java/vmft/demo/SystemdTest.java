@@ -24,7 +24,7 @@ class SystemdTest {
   @Test
   @Tag("campaign")
   void lastReleaseIsUpgradedWithoutALostCommit() throws Exception {
-    follow("systemd-upgrade.md", "9120e5e7");
+    follow("systemd-upgrade.md", "06e0d366");
   }
 
   /**
