@@ -173,9 +173,15 @@ final class Adviser {
     read(status);
     // Older hosts only log their obstacles, and a waiting vmft up prints to its terminal.
     boolean readsLogs = !world.reportsObstacles && status.contains(" to start it");
-    if (readsLogs || (truth.exists() && !truth.description.detached())) {
+    if (readsLogs || hasForegroundUp() || (truth.exists() && !truth.description.detached())) {
       world.nodes.stream().map(it -> it.lastWords.getOrDefault(name, "")).forEach(this::read);
     }
+  }
+
+  private boolean hasForegroundUp() {
+    return world.nodes.stream()
+        .flatMap(it -> it.tasks.stream())
+        .anyMatch(it -> it instanceof ReplicaProcess up && up.truth == truth && up.invited);
   }
 
   private void readRefusal(Command refused, String line) {

@@ -4,6 +4,7 @@ import static vmft.sim.EventQueue.SECOND;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import vmft.sim.Report;
 import vmft.sim.Violation;
 
@@ -102,8 +103,11 @@ record SpareTrial(World world, HostFaults faults) {
     if (truth.survivors().size() != 1) {
       return; // another machine has made room, or this one has been stopped meanwhile
     }
+    // A spare that cannot learn the need for room tries again, and the drain may just meet that.
+    Predicate<String> explains =
+        it -> namesAny(it, spares) || (!world.reportsUsedBytes && it.contains("no backup yet"));
     Violation.unless(
-        drain.lines.stream().anyMatch(it -> it.startsWith(truth.name) && namesAny(it, spares)),
+        drain.lines.stream().filter(it -> it.startsWith(truth.name)).anyMatch(explains),
         CAUSE,
         drain.lines::toString);
     for (Node observer : world.nodes) {

@@ -231,6 +231,26 @@ class FleetSimulationTest {
   }
 
   @Test
+  void foregroundUpOfADetachedMachineAdvisesOnItsTerminal() {
+    assertPassesThrough(
+        600007564,
+        Focus.FLEET,
+        "a types: recover bank",
+        "bank@a WAITING: if a disk of this host is not mounted",
+        "bank@a .* is UNPROTECTED");
+  }
+
+  @Test
+  void spareThatCannotLearnTheNeedForRoomReportsItAfterItsNextAttempt() {
+    assertPassesThrough(
+        600007598,
+        Focus.FLEET,
+        "drain@a bank runs on c. It has no backup yet",
+        "bank@b fails: the copy does not fit",
+        "arbiter bank.lack.* room");
+  }
+
+  @Test
   void storeOfABackupThatWasGivenUpBeforeItsFirstRecordIsWaived() {
     assertPassesThrough(
         8440049, Focus.PAIRS, "arbiter is founded anew", "shop@b Join", "waiver unrecorded-copy");
