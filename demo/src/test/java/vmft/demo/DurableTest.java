@@ -106,8 +106,10 @@ class DurableTest {
       VmftProcess second = hosts.start("b", up);
 
       awaitNote(second, "continues from its store");
+      awaitStatus("it runs on b");
       assertThat(type("c", "logs", "bank"))
           .startsWith(boot)
+          .containsOnlyOnce(boot)
           .doesNotContainPattern(" [1-9]\\d* wrong reads");
       assertThat(type("c", "stop", "bank")).contains("saved on b");
       assertThat(type("b", "replay", "bank")).contains("This host has bank from", "identical");

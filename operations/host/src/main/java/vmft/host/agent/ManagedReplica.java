@@ -9,6 +9,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import vmft.channel.HostAndPort;
+import vmft.console.ConsoleHistory;
 import vmft.control.ReplicaReport;
 import vmft.control.ThisHost;
 import vmft.core.Daemon;
@@ -377,16 +378,18 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   }
 
   /** See {@link ReplicaReport#consoleRun}. It may block. */
-  private long consoleRun() {
-    long ofPrimary = 0;
-    if (lifecycle.step() instanceof Join join) {
-      try {
-        ofPrimary = OfferedMachine.status(join.live(), tls, ClusterClient.PATIENCE).consoleRun();
-      } catch (IOException e) {
-        // the join fails, too
+  private long consoleRun(ConsoleHistory history) {
+    long continued = 0;
+    try {
+      if (lifecycle.step() instanceof Join join) {
+        continued = OfferedMachine.status(join.live(), tls, ClusterClient.PATIENCE).consoleRun();
+      } else if (recovered.isPresent()) {
+        continued = folder.consoleLog(blueprint).runOf(history).orElse(0);
       }
+    } catch (IOException e) {
+      // The join fails, too, or the log's writer warns of the disk.
     }
-    return ofPrimary != 0 ? ofPrimary : System.currentTimeMillis();
+    return continued != 0 ? continued : System.currentTimeMillis();
   }
 
   @Override
@@ -398,8 +401,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
                 .consoleLog(blueprint)
                 .keep(
                     with.console().history(),
-                    recovered.map(it -> it.console().written()).orElse(0L),
-                    () -> with.control().consoleRun(consoleRun()),
+                    () -> with.control().consoleRun(consoleRun(with.console().history())),
                     with.events()::note));
     Delivery.Receiver receiver =
         new Delivery.Receiver(

@@ -13,6 +13,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -112,13 +113,40 @@ public record ConsoleLog(Path file) {
   }
 
   /**
+   * Returns the run that a recovered machine continues: the newest one in this log, if the history
+   * from the store has the same bytes. Under another run, those bytes would be shown twice.
+   */
+  public OptionalLong runOf(ConsoleHistory history) throws IOException {
+    List<Piece> pieces = parse(ByteBuffer.wrap(records()));
+    long newest = pieces.stream().mapToLong(Piece::run).max().orElse(0);
+    long start;
+    ByteBuffer stored;
+    synchronized (history) {
+      start = history.start();
+      stored = ByteBuffer.wrap(history.readAll());
+    }
+    boolean overlaps = false;
+    for (Piece piece : pieces) {
+      long from = Math.max(piece.offset(), start);
+      long length = Math.min(piece.end(), start + stored.limit()) - from;
+      if (piece.run() == newest && length > 0) {
+        ByteBuffer kept = piece.output().slice((int) (from - piece.offset()), (int) length);
+        if (!kept.equals(stored.slice((int) (from - start), (int) length))) {
+          return OptionalLong.empty();
+        }
+        overlaps = true;
+      }
+    }
+    return overlaps ? OptionalLong.of(newest) : OptionalLong.empty();
+  }
+
+  /**
    * Starts to copy a console into this log. The guest never waits for that.
    *
-   * @param from the first offset that the log lacks
    * @param run is asked once, on the writer's thread
    */
-  public Writer keep(ConsoleHistory history, long from, LongSupplier run, Consumer<String> notes) {
-    return new Writer(this, history, from, run, notes);
+  public Writer keep(ConsoleHistory history, LongSupplier run, Consumer<String> notes) {
+    return new Writer(this, history, run, notes);
   }
 
   /** The thread that writes a log. */
@@ -137,14 +165,9 @@ public record ConsoleLog(Path file) {
     private long position = -1;
 
     private Writer(
-        ConsoleLog log,
-        ConsoleHistory history,
-        long from,
-        LongSupplier run,
-        Consumer<String> notes) {
+        ConsoleLog log, ConsoleHistory history, LongSupplier run, Consumer<String> notes) {
       this.log = log;
       this.history = history;
-      this.offset = from;
       this.notes = notes;
       this.thread = Daemon.start("console-log", () -> copyUntilClosed(run.getAsLong()));
     }

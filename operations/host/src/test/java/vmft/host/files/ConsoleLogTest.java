@@ -15,6 +15,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import vmft.console.ConsoleHistory;
 
 class ConsoleLogTest {
@@ -28,7 +30,7 @@ class ConsoleLogTest {
   private void run(long run, String output) {
     ConsoleHistory history = new ConsoleHistory();
     history.append(output.getBytes(US_ASCII));
-    log().keep(history, 0, () -> run, notes::add).close();
+    log().keep(history, () -> run, notes::add).close();
   }
 
   private List<ConsoleLog.Piece> pieces() throws IOException {
@@ -49,6 +51,25 @@ class ConsoleLogTest {
     assertThat(notes).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "0, boot two, 2",
+    "0, boot two and what a power cut took from the log, 2",
+    "5, tw, 2",
+    "0, boot one, 0",
+    "8, only later output, 0"
+  })
+  void recoveredMachineContinuesTheNewestRunIfItsOutputFits(long offset, String stored, long run)
+      throws IOException {
+    run(1, "boot one");
+    run(2, "boot two");
+    ConsoleHistory history = new ConsoleHistory();
+    history.continueAt(offset);
+    history.append(stored.getBytes(US_ASCII));
+
+    assertThat(log().runOf(history).orElse(0)).isEqualTo(run);
+  }
+
   @Test
   void logKeepsTheLastFourToEightMegabytes() throws IOException {
     for (int run = 1; run <= 50; run++) {
@@ -63,7 +84,7 @@ class ConsoleLogTest {
     ConsoleLog log = new ConsoleLog(folder.resolve("missing/console"));
     ConsoleHistory history = new ConsoleHistory();
     BlockingQueue<String> warnings = new LinkedBlockingQueue<>();
-    try (ConsoleLog.Writer writer = log.keep(history, 0, () -> 1, warnings::add)) {
+    try (ConsoleLog.Writer writer = log.keep(history, () -> 1, warnings::add)) {
       history.append("kept".getBytes(US_ASCII));
       assertThat(warnings.poll(1, TimeUnit.MINUTES)).contains("keeps no log", "missing/console");
       Files.createDirectory(log.file().getParent());
