@@ -20,9 +20,10 @@ class DemoShopTest {
   @TempDir private Path folder;
 
   @Test
-  void fiftyUpdatesFailNoRequest() throws Exception {
-    assertThat(run("update", "--updates", "50"))
-        .contains("the primary is killed", "have not grown", "requests failed in 50 updates");
+  void updatesFailNoRequest() throws Exception {
+    String count = System.getProperty("vmft.updates", "50");
+    assertThat(run("update", "--updates", count))
+        .contains("the primary is killed", "have not grown", "failed in " + count + " updates");
   }
 
   @Test
