@@ -163,8 +163,8 @@ public final class Verifier implements CodeListener {
   }
 
   /**
-   * Decodes only what may have become wrong. The guest stands still meanwhile, and a pause of a
-   * second would cost a protected machine its partner.
+   * Checks that only links have changed a piece, and where its jumps lead. It decodes as little as
+   * possible, because a replica that stands still for a second loses its partner.
    */
   private void checkAgain(ByteBuffer code, Piece piece) {
     int start = piece.places[0];
