@@ -1,9 +1,13 @@
 package vmft.demo.linux;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -11,10 +15,17 @@ import java.util.stream.Stream;
 import vmft.cluster.Programs;
 import vmft.core.Folders;
 
-/** A raw disk image with an ext4 file system, used through the tools of e2fsprogs. */
+/**
+ * A raw disk image with an ext4 file system, used through the tools of e2fsprogs. The file system
+ * fills the image or, as in an amd64 Debian, the first partition of an MBR.
+ */
 public record Ext4Image(Path file) {
   /** What e2fsck -n prints about a file system that was not unmounted. */
   private static final String NEEDS_RECOVERY = "skipping journal recovery";
+
+  private static final int SECTOR = 512;
+  private static final int MBR_FIRST_START = 454;
+  private static final int MBR_SIGNATURE = 510;
 
   /**
    * The outcome of a check.
@@ -47,7 +58,7 @@ public record Ext4Image(Path file) {
 
   /** Recovers the file system as a boot after a crash does, then checks it. */
   Condition recover() throws IOException, InterruptedException {
-    Programs.Outcome recovery = Programs.attempt("e2fsck", "-p", file.toString());
+    Programs.Outcome recovery = Programs.attempt("e2fsck", "-p", fileSystem());
     if (recovery.exitCode() > 1) { // 1 means that harmless leftovers of a crash were corrected.
       return new Condition(false, summary(recovery));
     }
@@ -58,11 +69,22 @@ public record Ext4Image(Path file) {
 
   /** Checks the file system without changing it. It is not clean unless it was unmounted. */
   Condition check() throws IOException, InterruptedException {
-    Programs.Outcome result = Programs.attempt("e2fsck", "-fn", file.toString());
+    Programs.Outcome result = Programs.attempt("e2fsck", "-fn", fileSystem());
     boolean unmounted = !result.text().contains(NEEDS_RECOVERY);
     return new Condition(
         unmounted && result.exitCode() == 0,
         (unmounted ? "" : "not unmounted; ") + summary(result));
+  }
+
+  /** Returns the name under which e2fsprogs finds the file system. */
+  private String fileSystem() throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      ByteBuffer mbr = ByteBuffer.wrap(Arrays.copyOf(in.readNBytes(SECTOR), SECTOR));
+      mbr.order(ByteOrder.LITTLE_ENDIAN);
+      return mbr.getShort(MBR_SIGNATURE) == (short) 0xaa55
+          ? file + "?offset=" + Integer.toUnsignedLong(mbr.getInt(MBR_FIRST_START)) * SECTOR
+          : file.toString();
+    }
   }
 
   private String summary(Programs.Outcome result) {
@@ -83,10 +105,9 @@ public record Ext4Image(Path file) {
     try {
       Files.writeString(source, content);
       Files.setPosixFilePermissions(source, PosixFilePermissions.fromString(permissions));
-      Programs.attempt("debugfs", "-w", "-R", "rm " + path, file.toString());
-      Programs.run("debugfs", "-w", "-R", "write " + source + " " + path, file.toString());
+      Programs.attempt("debugfs", "-w", "-R", "rm " + path, fileSystem());
+      Programs.run("debugfs", "-w", "-R", "write " + source + " " + path, fileSystem());
       read(path); // debugfs also succeeds if its request fails
-
     } finally {
       Files.delete(source);
     }
@@ -105,7 +126,7 @@ public record Ext4Image(Path file) {
   Map<String, byte[]> readAll(String path) throws IOException, InterruptedException {
     Path copy = Files.createTempDirectory("vmft-files");
     try {
-      Programs.run("debugfs", "-R", "rdump " + path + " " + copy, file.toString());
+      Programs.run("debugfs", "-R", "rdump " + path + " " + copy, fileSystem());
       Map<String, byte[]> files = new TreeMap<>();
       try (Stream<Path> entries = Files.walk(copy)) {
         for (Path entry : entries.filter(Files::isRegularFile).toList()) {

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -49,6 +51,20 @@ class Ext4ImageTest {
     assertThat(image.read("/sub/two")).asString(US_ASCII).isEqualTo("other");
     assertThatThrownBy(() -> image.write("/none/two", "", "rw-------"))
         .hasMessage("the disk has no file /none/two");
+  }
+
+  @Test
+  void fileSystemInTheFirstPartitionIsFound() throws Exception {
+    ByteBuffer disk = ByteBuffer.allocate(9 << 20).order(ByteOrder.LITTLE_ENDIAN);
+    disk.putInt(446, 0x80).putInt(450, 0x83).putInt(454, 2048).putInt(458, 8 * 2048);
+    disk.putShort(510, (short) 0xaa55).put(1 << 20, Files.readAllBytes(image.file()));
+    Ext4Image partitioned = new Ext4Image(Files.write(folder.resolve("mbr.img"), disk.array()));
+
+    partitioned.write("/sub/two", "other", "rw-------");
+
+    assertThat(partitioned.read("/sub/two")).asString(US_ASCII).isEqualTo("other");
+    assertThat(partitioned.recover().clean()).isTrue();
+    assertThat(partitioned.check().summary()).doesNotContain("mbr.img");
   }
 
   @Test
