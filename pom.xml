@@ -40,18 +40,18 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 
-    <!-- Libraries: the newest version that runs on Java 17. -->
+    <!-- Libraries: their latest release. -->
     <netty.version>4.2.22.Final</netty.version>
     <protobuf.version>4.37.1</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
     <jna.version>5.19.1</jna.version>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <uplot.version>1.6.30</uplot.version>
     <picocli.version>4.7.7</picocli.version>
-    <zstd.version>1.6.0-1</zstd.version>
+    <zstd.version>1.6.0-3</zstd.version>
     <!-- Guests can notice how it decodes odd bytes: raise VERSION in Amd64Engine with it. -->
     <iced.version>1.21.0</iced.version>
     <snakeyaml.version>3.2</snakeyaml.version>
@@ -60,30 +60,27 @@
     <prometheus.version>1.10.0</prometheus.version>
     <pgjdbc.version>42.7.15</pgjdbc.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <junit.version>5.14.4</junit.version>
+    <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <jmh.version>1.37</jmh.version>
 
-    <!-- Tools of the build. Error Prone 2.42.0 is the last that runs on a Java 17 compiler. -->
-    <errorprone.version>2.42.0</errorprone.version>
+    <!-- Tools of the build. -->
+    <errorprone.version>2.54.0</errorprone.version>
     <!-- Mere style: a @return alone is summary enough, an operator table is known, old switches may stay, an
          enum's ordinal may index an array; and the annotation of format methods would be one more library. -->
     <errorprone.off>-Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:AnnotateFormatMethod:OFF -Xep:EnumOrdinal:OFF</errorprone.off>
-    <warnings.fail>true</warnings.fail>
     <google-java-format.version>1.28.0</google-java-format.version>
-    <spotless.plugin.version>3.11.0</spotless.plugin.version>
+    <spotless.plugin.version>3.12.0</spotless.plugin.version>
     <compiler.plugin.version>3.16.0</compiler.plugin.version>
-    <surefire.plugin.version>3.6.1</surefire.plugin.version>
+    <surefire.plugin.version>3.7.0</surefire.plugin.version>
     <jar.plugin.version>3.5.1</jar.plugin.version>
-    <source.plugin.version>3.3.1</source.plugin.version>
+    <source.plugin.version>3.5.0</source.plugin.version>
     <javadoc.plugin.version>3.12.0</javadoc.plugin.version>
     <dependency.plugin.version>3.11.0</dependency.plugin.version>
-    <exec.plugin.version>3.6.4</exec.plugin.version>
-    <!-- May be older than the library. -->
-    <protoc.version>4.36.2</protoc.version>
-    <!-- The last that run on the Maven 3.8 of Debian 12: surefire 3.6, exec 3.6, protobuf 3. -->
-    <protobuf.plugin.version>3.10.2</protobuf.plugin.version>
+    <exec.plugin.version>3.8.1</exec.plugin.version>
+    <enforcer.plugin.version>3.8.0</enforcer.plugin.version>
+    <protobuf.plugin.version>5.1.14</protobuf.plugin.version>
 
     <!-- The launcher sets it to the release and the commit that it builds. -->
     <vmft.version>${project.version}</vmft.version>
@@ -96,8 +93,8 @@
     <test.without>slow,end-to-end,campaign</test.without>
     <!-- JVM options of the tests. Few of them run for long enough to repay what C2 costs. -->
     <test.jvm.options>-Xshare:auto -XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm.options>
-    <!-- What the JDK in use asks for besides: see the profiles. -->
-    <jdk.jvm.options></jdk.jvm.options>
+    <!-- Without these, Java warns about what JNA, Netty and Protobuf do. tools/launcher/jvm.options has the same. -->
+    <jdk.jvm.options>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jdk.jvm.options>
   </properties>
 
   <dependencyManagement>
@@ -237,7 +234,7 @@
         <version>${jna.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
+        <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-databind</artifactId>
         <version>${jackson.version}</version>
       </dependency>
@@ -322,7 +319,7 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit-junit6</artifactId>
         <version>${archunit.version}</version>
       </dependency>
       <dependency>
@@ -384,12 +381,35 @@
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>${protobuf.plugin.version}</version>
           <configuration>
-            <protoc>${protoc.version}</protoc>
+            <protoc>${protobuf.version}</protoc>
           </configuration>
         </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>${enforcer.plugin.version}</version>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion>
+                  <version>${maven.compiler.release}</version>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
@@ -471,7 +491,7 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <showWarnings>true</showWarnings>
-              <failOnWarning>${warnings.fail}</failOnWarning>
+              <failOnWarning>true</failOnWarning>
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
@@ -503,26 +523,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-    <profile>
-      <!-- Each JDK adds warnings of its own. Those of Java 17, which CI uses, fail the build; a newer compiler only prints them. -->
-      <id>jdk-with-more-warnings</id>
-      <activation>
-        <jdk>[18,)</jdk>
-      </activation>
-      <properties>
-        <warnings.fail>false</warnings.fail>
-      </properties>
-    </profile>
-    <profile>
-      <!-- These releases warn about what JNA and Netty do unless told; older ones refuse the options. -->
-      <id>jdk-that-warns</id>
-      <activation>
-        <jdk>[23,)</jdk>
-      </activation>
-      <properties>
-        <jdk.jvm.options>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jdk.jvm.options>
-      </properties>
     </profile>
   </profiles>
 </project>

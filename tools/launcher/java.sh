@@ -68,9 +68,6 @@ java_options() {
   if [[ $temporary != *[[:space:]]* ]] && { [[ -d $temporary ]] || mkdir -p "$temporary" 2>/dev/null; }; then
     options+=" -Djava.io.tmpdir=$temporary"
   fi
-  # JNA and Netty cause warnings on newer releases; older ones reject the options that silence them.
-  ((${JDK_VERSION%%.*} < 22)) || options+=" --enable-native-access=ALL-UNNAMED"
-  ((${JDK_VERSION%%.*} < 23)) || options+=" --sun-misc-unsafe-memory-access=allow"
   # The JVM prints that it has read its directives, unless it prints nothing at all. So do without them where it may fail to start.
   if lacks_address_space || [[ $(ulimit -d) != unlimited ]]; then
     # By default, Java and malloc would reserve gigabytes of what the machine needs.
@@ -146,7 +143,7 @@ find_jdk() {
 
 # use_java HOME: fails if it is too old.
 use_java() {
-  read_java_version "$1" && ((${JDK_VERSION%%.*} >= 17)) || return
+  read_java_version "$1" && ((${JDK_VERSION%%.*} >= 25)) || return
   export JAVA_HOME=$1
   CLASS_ARCHIVE=$JARS/classes-$JDK_VERSION.jsa
   LIBRARY_ARCHIVE=$JARS/lib/classes-$JDK_VERSION.jsa

@@ -8,8 +8,8 @@ IMAGE_NEEDS=(dpkg keyring riscv make xz cpio)
 # What it is and why vmft needs it.
 why() {
   case $1 in
-    jdk) echo "JDK 17 or later: compiles and runs vmft" ;;
-    maven) echo "Maven: builds vmft and downloads its Java libraries" ;;
+    jdk) echo "JDK 25 or later: compiles and runs vmft" ;;
+    maven) echo "Maven 3.10 or later: builds vmft and downloads its Java libraries" ;;
     cc) echo "C compiler: compiles a part of the gateway, and connects the Unicorn engine" ;;
     make) echo "make: builds the guests" ;;
     libc) echo "C library headers: for the C compiler" ;;
@@ -57,11 +57,17 @@ why() {
   esac
 }
 
+# source_of NEED: where users get what vmft does not install, because Debian's usual package is too old.
+source_of() {
+  case $1 in
+    jdk) echo "Install openjdk-25-jdk-headless or one from https://adoptium.net, or name its folder in JAVA_HOME." ;;
+    maven) echo "Install it from https://maven.apache.org, with mvn on the PATH." ;;
+  esac
+}
+
 # Debian packages. Unicorn is not among them, see unicorn.sh.
 packages_of() {
   case $1 in
-    jdk) echo default-jdk-headless ;;
-    maven) echo maven ;;
     cc) echo gcc ;;
     make) echo make ;;
     libc) echo libc6-dev ;;
@@ -96,7 +102,7 @@ packages_of() {
 has() {
   case $1 in
     jdk) find_jdk ;;
-    maven) command -v mvn >/dev/null ;;
+    maven) has_maven ;;
     libc) [[ -e /usr/include/stdio.h ]] || ! on_debian ;;
     riscv) command -v riscv64-unknown-elf-gcc >/dev/null ;;
     amd64) command -v x86_64-linux-gnu-gcc >/dev/null ;;
@@ -109,6 +115,16 @@ has() {
     postgresql) command -v initdb >/dev/null || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ;;
     *) command -v "$1" >/dev/null ;;
   esac
+}
+
+# Reads the version from the name of a jar, which saves starting a JVM. If mvn has none beside it, the build checks the version.
+has_maven() {
+  local program jar
+  program=$(command -v mvn) || return
+  program=$(readlink -f "$program")
+  for jar in "${program%/bin/mvn}"/lib/maven-core-*.jar; do
+    [[ ! $jar =~ /maven-core-3\.[0-9x]\.[^/]*$ ]] || return
+  done
 }
 
 # needs_of PART...: what building these parts needs. Each also needs what the parts before it need.
@@ -189,6 +205,9 @@ ensure() {
   done
   ((${#missing[@]} > 0)) || return 0
   on_debian || ask_to_install "${missing[@]}"
+  for need in "${missing[@]}"; do
+    [[ -z $(source_of "$need") ]] || fail 3 "missing: $(why "$need"). $(source_of "$need")"
+  done
   check_cache
   for need in "${missing[@]}"; do
     brings_service "$need" || from_apt+=("$need")
@@ -315,7 +334,9 @@ first_line() {
 }
 
 cure() {
-  if ! on_debian; then
+  if [[ -n $(source_of "$1") ]]; then
+    source_of "$1"
+  elif ! on_debian; then
     echo "Install it with your system's package manager."
   elif [[ $1 == unicorn ]]; then
     echo "vmft downloads it to $(unicorn_root) when a command needs it."

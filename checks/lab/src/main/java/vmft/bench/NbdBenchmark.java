@@ -2,7 +2,7 @@ package vmft.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,12 +126,13 @@ record NbdBenchmark(Workbench bench) {
             "--output=" + output);
     Session.run("fio, " + job, command);
     String text = Files.readString(output, UTF_8);
+    String report = text.substring(Math.max(0, text.indexOf('{'))); // after warnings
     JsonNode result =
-        Json.MAPPER.readTree(text.substring(Math.max(0, text.indexOf('{')))); // after warnings
+        Json.parse(report.getBytes(UTF_8), JsonNode.class);
     double rate =
         result
             .at("/jobs/0/" + (job.pattern().endsWith("read") ? "read" : "write") + "/iops")
-            .asDouble();
+            .asDouble(0);
     if (rate <= 0) {
       throw new ClusterException("fio printed no result for " + job);
     }

@@ -2,7 +2,7 @@ package vmft.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -83,8 +83,8 @@ class ConformanceCommandTest {
     assertThat(all.get("programs").asInt()).isEqualTo(2);
     assertThat(all.get("passed").asInt()).isEqualTo(1);
     JsonNode second = all.get("results").get(1);
-    assertThat(second.get("verdict").asText()).isEqualTo("FAILED");
-    assertThat(second.get("why").asText()).startsWith("test 7 failed");
+    assertThat(second.get("verdict").asString()).isEqualTo("FAILED");
+    assertThat(second.get("why").asString()).startsWith("test 7 failed");
   }
 
   @Test

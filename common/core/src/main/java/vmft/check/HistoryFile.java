@@ -2,10 +2,10 @@ package vmft.check;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
@@ -21,7 +21,7 @@ import vmft.check.Operation.Request;
 public final class HistoryFile {
   private static final Format FORMAT = new Format("vmft-history", 1);
   private static final ObjectMapper JSON =
-      JsonMapper.builder().enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES).build();
+      JsonMapper.builderWithJackson2Defaults().enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES).build();
 
   private record Format(String format, int version) {
     @Override
@@ -137,7 +137,7 @@ public final class HistoryFile {
   private static <T> T parse(String text, Class<T> type) {
     try {
       return required("JSON object", JSON.readValue(text, type));
-    } catch (JsonProcessingException e) {
+    } catch (JacksonException e) {
       String reason = e.getOriginalMessage().lines().findFirst().orElse("not JSON");
       throw new IllegalArgumentException(reason, e);
     }

@@ -6,30 +6,32 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
-import com.fasterxml.jackson.annotation.PropertyAccessor;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
-import com.fasterxml.jackson.databind.annotation.JsonSerialize;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.util.StdConverter;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.annotation.JsonDeserialize;
+import tools.jackson.databind.annotation.JsonSerialize;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.util.StdConverter;
+import java.io.IOException;
 import java.util.Optional;
 import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.log.MachineIdentity;
 
-/** How vmft writes records as JSON: their components and nothing else, nulls left out. */
+/** How vmft writes records as JSON: their components and nothing else, nulls left out. Released files and messages follow the defaults of Jackson 2. */
 @SuppressWarnings("UnusedVariable") // fields of mix-ins only carry annotations
 public final class Json {
   public static final ObjectMapper MAPPER =
-      JsonMapper.builder()
-          .visibility(PropertyAccessor.GETTER, Visibility.NONE)
-          .visibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
-          .visibility(PropertyAccessor.FIELD, Visibility.ANY)
-          .visibility(PropertyAccessor.CREATOR, Visibility.ANY)
-          .defaultPropertyInclusion(
-              JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
+      JsonMapper.builderWithJackson2Defaults()
+          .changeDefaultVisibility(
+              it ->
+                  it.withGetterVisibility(Visibility.NONE)
+                      .withIsGetterVisibility(Visibility.NONE)
+                      .withFieldVisibility(Visibility.ANY)
+                      .withCreatorVisibility(Visibility.ANY))
+          .changeDefaultPropertyInclusion(
+              _ -> JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .addMixIn(MachineId.class, NameWithoutKey.class)
           .addMixIn(MachineIdentity.class, WithoutTerm.class)
@@ -78,19 +80,20 @@ public final class Json {
 
   /** The value on one line. */
   public static String line(Object value) {
-    try {
-      return MAPPER.writeValueAsString(value);
-    } catch (JsonProcessingException e) {
-      throw new IllegalArgumentException("cannot write " + value.getClass() + " as JSON", e);
-    }
+    return MAPPER.writeValueAsString(value);
   }
 
   /** The value indented, for people. */
   public static String pretty(Object value) {
+    return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value);
+  }
+
+  /** Reads what another program has written. Jackson's own exceptions are unchecked. */
+  public static <T> T parse(byte[] text, Class<T> type) throws IOException {
     try {
-      return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value);
-    } catch (JsonProcessingException e) {
-      throw new IllegalArgumentException("cannot write " + value.getClass() + " as JSON", e);
+      return MAPPER.readValue(text, type);
+    } catch (JacksonException e) {
+      throw new IOException("expected JSON: " + e.getOriginalMessage(), e);
     }
   }
 
@@ -98,7 +101,7 @@ public final class Json {
   public static <T> Optional<T> read(String text, Class<T> type) {
     try {
       return Optional.ofNullable(MAPPER.readValue(text, type));
-    } catch (JsonProcessingException e) {
+    } catch (JacksonException e) {
       return Optional.empty();
     }
   }

@@ -162,7 +162,7 @@ final class Customers implements AutoCloseable {
 
     /** Places an order, and returns the shop's confirmation. */
     Order order(String item) throws IOException {
-      Order order = Json.MAPPER.readValue(http("POST /orders", item, 201), Order.class);
+      Order order = Json.parse(http("POST /orders", item, 201), Order.class);
       if (!item.equals(order.item())) {
         throw new ProtocolException("ordered " + item + ", but the shop confirmed " + order.item());
       }
@@ -170,7 +170,7 @@ final class Customers implements AutoCloseable {
     }
 
     List<Order> list() throws IOException {
-      return List.of(Json.MAPPER.readValue(http("GET /orders", "", 200), Order[].class));
+      return List.of(Json.parse(http("GET /orders", "", 200), Order[].class));
     }
 
     @Override

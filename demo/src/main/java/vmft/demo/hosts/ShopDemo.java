@@ -14,6 +14,7 @@ import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.demo.scenario.Demo;
 import vmft.json.Json;
+import tools.jackson.databind.JsonNode;
 
 /** A demo that runs {@code examples/shop} on the hosts of a lab. */
 abstract class ShopDemo extends Demo {
@@ -53,9 +54,8 @@ abstract class ShopDemo extends Demo {
   private boolean hasImages() throws IOException {
     Path index = images.resolve("index.json");
     return Files.exists(index)
-        && Json.MAPPER
-            .readTree(index.toFile())
-            .findValuesAsText("org.opencontainers.image.ref.name")
+        && Json.parse(Files.readAllBytes(index), JsonNode.class)
+            .findValuesAsString("org.opencontainers.image.ref.name")
             .containsAll(TAGS);
   }
 

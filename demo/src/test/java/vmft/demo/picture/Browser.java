@@ -2,7 +2,7 @@ package vmft.demo.picture;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.URI;
@@ -50,7 +50,7 @@ final class Browser implements AutoCloseable {
     session =
         post("/session", Map.of("capabilities", Map.of("alwaysMatch", options)))
             .get("sessionId")
-            .asText();
+            .asString();
   }
 
   /** Whether this computer has the programs. */
@@ -80,7 +80,7 @@ final class Browser implements AutoCloseable {
 
   /** The text that a reader sees. */
   String text() throws IOException, InterruptedException {
-    return evaluate("document.body.innerText").asText();
+    return evaluate("document.body.innerText").asString();
   }
 
   /**

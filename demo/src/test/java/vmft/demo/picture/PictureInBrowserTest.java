@@ -71,7 +71,7 @@ class PictureInBrowserTest {
         .contains("33.4\nb LIVE", "✓ nothing was lost 7 of 7", "1,200\ntimer, 3,000 bytes");
     browser.evaluate("document.querySelector('button').click()");
     String moment = "document.querySelector('.moment').textContent";
-    WatchedPage.await("slow motion", () -> browser.evaluate(moment).asText().endsWith(" ms"));
+    WatchedPage.await("slow motion", () -> browser.evaluate(moment).asString().endsWith(" ms"));
   }
 
   @Test
@@ -82,7 +82,7 @@ class PictureInBrowserTest {
     assertThat(browser.text()).doesNotContain("no data");
     server.stop(0);
     await("has sent no data for");
-    assertThat(browser.evaluate("document.title").asText()).isEqualTo("✕ no data");
+    assertThat(browser.evaluate("document.title").asString()).isEqualTo("✕ no data");
   }
 
   @Test
@@ -112,7 +112,7 @@ class PictureInBrowserTest {
       assertThat(browser.evaluate("document.documentElement.scrollHeight").asInt()).isEqualTo(900);
       String topmost =
           "[...document.querySelectorAll('.machine')].sort((a, b) => a.offsetTop - b.offsetTop)[0].innerText";
-      assertThat(browser.evaluate(topmost).asText())
+      assertThat(browser.evaluate(topmost).asString())
           .startsWith("db is NOT PROTECTED")
           .contains("amd64");
 

@@ -44,8 +44,7 @@ public final class JavaCommand {
    * that helper, which then refuses every running Java (JDK-8325621).
    */
   static void avoidSpawnHelper() {
-    String mechanism = Runtime.version().feature() < 25 ? "VFORK" : "FORK"; // 25 deprecates VFORK
-    System.getProperties().putIfAbsent("jdk.lang.Process.launchMechanism", mechanism);
+    System.getProperties().putIfAbsent("jdk.lang.Process.launchMechanism", "FORK");
   }
 
   /** A process in a session of its own, which no signal of the terminal reaches. */

@@ -3,7 +3,7 @@ package vmft.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -140,8 +140,8 @@ final class Computer implements AutoCloseable {
       for (JsonNode replica : Json.read(status, JsonNode.class).orElseThrow()) {
         // It is 0 if only the replica's host has reported it, and not its own socket.
         long process = replica.path("process").asLong();
-        if (replica.at("/health/level").asText().equals("PROTECTED")
-            && replica.at("/status/state").asText().equals(role)
+        if (replica.at("/health/level").asString().equals("PROTECTED")
+            && replica.at("/status/state").asString().equals(role)
             && process != 0) {
           return ProcessHandle.of(process).orElseThrow();
         }

@@ -2,7 +2,7 @@ package vmft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -107,10 +107,10 @@ class InspectCommandsTest {
     List<JsonNode> objects =
         out.toString().lines().map(line -> Json.read(line, JsonNode.class).orElseThrow()).toList();
     assertThat(objects).hasSize(ENTRIES.size() + 2);
-    assertThat(objects.get(0).get("type").asText()).isEqualTo("header");
+    assertThat(objects.get(0).get("type").asString()).isEqualTo("header");
     assertThat(objects.get(2).get("ticks").asLong()).isEqualTo(20_000_000);
-    assertThat(objects.get(7).get("bytes").asText()).isEqualTo("010203");
-    assertThat(objects.get(12).get("ending").asText()).isEqualTo("complete");
+    assertThat(objects.get(7).get("bytes").asString()).isEqualTo("010203");
+    assertThat(objects.get(12).get("ending").asString()).isEqualTo("complete");
   }
 
   @Test

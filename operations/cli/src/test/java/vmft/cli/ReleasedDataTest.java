@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -83,7 +83,7 @@ class ReleasedDataTest {
 
     assertThat(dump.execute("trace", "stats", trace.toString(), "--json")).as("%s", out).isZero();
     JsonNode stats = Json.read(out.toString(), JsonNode.class).orElseThrow();
-    assertThat(stats.get("ending").asText()).isEqualTo("complete");
+    assertThat(stats.get("ending").asString()).isEqualTo("complete");
     assertThat(stats.at("/all/entries").asLong()).isPositive();
   }
 

@@ -2,7 +2,7 @@ package vmft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,10 +49,10 @@ class ReleasedScriptsTest {
 
     List<JsonNode> replicas = awaitProtection(name);
     assertThat(replicas)
-        .map(replica -> replica.at("/status/state").asText())
+        .map(replica -> replica.at("/status/state").asString())
         .containsExactlyInAnyOrder("PRIMARY", "BACKUP");
     for (JsonNode replica : replicas) {
-      assertThat(replica.get("machine").asText()).startsWith(name);
+      assertThat(replica.get("machine").asString()).startsWith(name);
       assertThat(replica.at("/status/generation").asLong()).isPositive();
       if (isPrimary(replica)) {
         ProcessHandle.of(replica.get("process").asLong()).orElseThrow().destroyForcibly();
@@ -80,7 +80,7 @@ class ReleasedScriptsTest {
   }
 
   private static boolean isPrimary(JsonNode replica) {
-    return replica.at("/status/state").asText().equals("PRIMARY");
+    return replica.at("/status/state").asString().equals("PRIMARY");
   }
 
   @Test

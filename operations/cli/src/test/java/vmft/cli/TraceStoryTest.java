@@ -3,7 +3,7 @@ package vmft.cli;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -83,7 +83,7 @@ class TraceStoryTest {
     assertThat(json).hasSize(3 + 2);
     assertThat(json.get(2).get("guestTicks").asLong()).isEqualTo(20_000_000);
     assertThat(json.get(2).get("repeated").asBoolean()).isTrue();
-    assertThat(json.get(4).at("/changes/1/kind").asText()).isEqualTo("took-over");
+    assertThat(json.get(4).at("/changes/1/kind").asString()).isEqualTo("took-over");
   }
 
   @Test

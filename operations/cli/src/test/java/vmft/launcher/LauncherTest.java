@@ -22,7 +22,7 @@ class LauncherTest {
       """
       here=$(dirname "$0")
       case $* in
-        *" install "*) for tool in mvn cc make riscv64-unknown-elf-gcc; do cp "$here/apt-works" "$here/$tool"; done ;;
+        *" install "*) for tool in cc make riscv64-unknown-elf-gcc; do cp "$here/apt-works" "$here/$tool"; done ;;
         *" download "*) touch libunicorn2t64.deb ;;
         indextargets*) echo 'Debian|Debian|http://mirror.example/debian/' ;;
       esac
@@ -57,18 +57,18 @@ class LauncherTest {
 
   @Test
   void printsInstallCommandWithoutRoot() throws Exception {
-    machine.tool("apt-get", "").withUser(1000).withJdk("17.0.1");
+    machine.withAllTools("25.0.1").without("cc").tool("apt-get", "").withUser(1000);
     Result result = machine.vmft("demo");
     assertThat(result.exit()).isEqualTo(3);
     assertThat(result.err())
         .contains("sudo sh -c \"apt-get update && apt-get install -y")
-        .contains("maven");
+        .contains("gcc");
     assertThat(machine.callsOf("apt-get")).isEmpty();
   }
 
   @Test
   void javaMaySayWhyItCannotStartUnderALimitOfAddresses() throws Exception {
-    machine.withAllTools("17.0.1");
+    machine.withAllTools("25.0.1");
     assertThat(machine.bash("ulimit -v 2000000; ./vmft run hello").exit()).isZero();
     assertThat(machine.callsOf("java")).last().asString().doesNotContain("-XX:-DisplayVMOutput");
     assertThat(machine.bash("ulimit -d 204800; ./vmft run hello").err())
@@ -81,6 +81,7 @@ class LauncherTest {
 
   @Test
   void usesPasswordlessSudoOnly() throws Exception {
+    machine.withAllTools("25.0.1").without("cc");
     machine.withUser(1000).tool("sudo", "exit 1").tool("apt-get", "");
     assertThat(machine.vmft("demo").exit()).isEqualTo(3);
     assertThat(machine.callsOf("apt-get")).isEmpty();
@@ -93,14 +94,14 @@ class LauncherTest {
 
   @Test
   void helpOfACommandInstallsNoneOfItsClients() throws Exception {
-    machine.withAllTools("17.0.1").tool("apt-get", "");
+    machine.withAllTools("25.0.1").tool("apt-get", "");
     assertThat(machine.vmft("soak", "applications", "--help").exit()).isZero();
     assertThat(machine.callsOf("apt-get")).isEmpty();
   }
 
   @Test
   void publishingNeedsNoFurtherProgram() throws Exception {
-    machine.withAllTools("17.0.1").tool("apt-get", "");
+    machine.withAllTools("25.0.1").tool("apt-get", "");
     assertThat(machine.vmft("switch", "--publish=8080:80").exit()).isZero();
     assertThat(machine.vmft("up", "kv", "--publish", "80:80").exit()).isZero();
     assertThat(machine.vmft("host").exit()).isZero();
@@ -110,26 +111,26 @@ class LauncherTest {
   @Test
   void installsBuildsAndRunsOnBareMachine() throws Exception {
     machine
-        .withAllTools("17.0.1")
+        .withAllTools("25.0.1")
         .tool("apt-works", FakeMachine.MAVEN_THAT_BUILDS + FakeMachine.MAKE_THAT_BUILDS);
-    machine.without("mvn", "riscv64-unknown-elf-gcc", "cc").withoutUnicorn();
+    machine.without("riscv64-unknown-elf-gcc", "cc").withoutUnicorn();
     machine.tool("apt-get", APT_THAT_INSTALLS);
 
     Result result = machine.vmft("demo");
 
-    assertThat(result.err()).contains("Maven: builds vmft", "RISC-V cross compiler", "built");
+    assertThat(result.err()).contains("RISC-V cross compiler", "built");
     assertThat(result.exit()).isZero();
     assertThat(machine.callsOf("apt-get"))
         .anySatisfy(
             call ->
                 assertThat(call)
-                    .contains("install -y", "maven", "gcc-riscv64-unknown-elf", " gcc")
+                    .contains("install -y", "gcc-riscv64-unknown-elf", " gcc")
                     .doesNotContain("jdk", " make "));
   }
 
   @Test
   void installsUnicornOnlyForCommandsThatUseIt() throws Exception {
-    machine.withAllTools("17.0.1").withoutUnicorn();
+    machine.withAllTools("25.0.1").withoutUnicorn();
     machine.tool("apt-works", FakeMachine.MAKE_THAT_BUILDS);
     machine.tool("apt-get", APT_THAT_INSTALLS).tool("dpkg", DPKG_THAT_UNPACKS_UNICORN);
     assertThat(machine.vmft("run", "hello").exit()).isZero();
@@ -146,7 +147,7 @@ class LauncherTest {
   @Test
   void replacesUnsupportedUnicorn() throws Exception {
     machine.tool("apt-get", APT_THAT_INSTALLS).tool("dpkg", DPKG_THAT_UNPACKS_UNICORN);
-    machine.withAllTools("17.0.1").withUnicorn(2, 1, 3);
+    machine.withAllTools("25.0.1").withUnicorn(2, 1, 3);
     assertThat(machine.vmft("count-check").err()).contains("downloading Unicorn");
     machine.withUnicorn(2, 2, 0);
     assertThat(machine.vmft("count-check").err()).contains("downloading Unicorn");
@@ -156,7 +157,7 @@ class LauncherTest {
 
   @Test
   void refusesUnsupportedUnicornOfUser() throws Exception {
-    machine.withAllTools("17.0.1").tool("apt-get", APT_THAT_INSTALLS);
+    machine.withAllTools("25.0.1").tool("apt-get", APT_THAT_INSTALLS);
     Map<String, String> environment = Map.of("VMFT_UNICORN", folder.resolve("mine").toString());
     Result result = machine.vmftWith(environment, "run", "--engine=unicorn");
     assertThat(result.exit()).isEqualTo(3);
@@ -172,7 +173,7 @@ class LauncherTest {
 
   @Test
   void runsFreshBuildWithoutMaven() throws Exception {
-    machine.withAllTools("17.0.1");
+    machine.withAllTools("25.0.1");
     assertThat(machine.vmft("demo").err()).contains("built");
     assertThat(machine.vmft("demo", "--kill", "backup").err()).isEmpty();
     assertThat(machine.callsOf("mvn")).hasSize(1);
@@ -184,7 +185,7 @@ class LauncherTest {
 
   @Test
   void commandRunsInTheFolderOfItsUserAlsoAfterABuild() throws Exception {
-    machine.withAllTools("17.0.1");
+    machine.withAllTools("25.0.1");
     Result result = machine.bash("mkdir ../mine && cd ../mine && ../clone/vmft replay my.trace");
     assertThat(result.err()).contains("built");
     assertThat(result.out()).isEqualTo(folder.resolve("mine") + "\n");
@@ -192,7 +193,7 @@ class LauncherTest {
 
   @Test
   void rebuildsAfterEditedAddedOrRemovedSource() throws Exception {
-    machine.withAllTools("17.0.1").vmft("demo");
+    machine.withAllTools("25.0.1").vmft("demo");
     Path main = machine.clone.resolve("demo/src/main/java/Main.java");
     Path added = main.resolveSibling("Added.java");
 
@@ -209,7 +210,7 @@ class LauncherTest {
 
   @Test
   void rebuildsCleanedModule() throws Exception {
-    machine.withAllTools("17.0.1").vmft("demo");
+    machine.withAllTools("25.0.1").vmft("demo");
     Files.delete(machine.clone.resolve("guest-images/build/SHA256SUMS"));
     assertThat(machine.vmft("demo").err()).contains("building guests").doesNotContain("Java");
     assertThat(machine.vmft("demo").err()).isEmpty();
@@ -218,7 +219,7 @@ class LauncherTest {
   @Test
   void changedGuestNeedsOnlyMake() throws Exception {
     Path guest = machine.clone.resolve("guest-images/mine/mine.c");
-    machine.withAllTools("17.0.1").vmft("run", "mine");
+    machine.withAllTools("25.0.1").vmft("run", "mine");
     int makes = machine.callsOf("make").size();
     Files.createDirectories(guest.getParent());
     Files.createFile(guest);
@@ -241,7 +242,7 @@ class LauncherTest {
           *) echo 'mine/mine.c:7:3: error: expected ;' && exit 2 ;;
         esac
         """;
-    Result first = machine.withAllTools("17.0.1").tool("make", make).vmft("ps");
+    Result first = machine.withAllTools("25.0.1").tool("make", make).vmft("ps");
     assertThat(first.exit()).as(first.err()).isZero();
     assertThat(first.err()).contains("do not compile: mine;");
     assertThat(built.resolve("mine.elf")).doesNotExist();
@@ -257,7 +258,7 @@ class LauncherTest {
 
   @Test
   void explainsUnwritableHome() throws Exception {
-    machine.withAllTools("17.0.1").withoutUnicorn().tool("apt-get", "");
+    machine.withAllTools("25.0.1").withoutUnicorn().tool("apt-get", "");
     Result result = machine.vmftWith(Map.of("HOME", "/proc/nowhere"), "count-check");
     assertThat(result.exit()).isEqualTo(3);
     assertThat(result.err())
@@ -267,18 +268,18 @@ class LauncherTest {
 
   @Test
   void createsClassArchiveOncePerJdk() throws Exception {
-    machine.withAllTools("17.0.1");
+    machine.withAllTools("25.0.1");
     assertThat(machine.vmft("demo").err()).contains("preparing libraries");
     assertThat(machine.vmft("demo").err()).isEmpty();
-    assertThat(machine.callsOf("java")).last().asString().contains("/classes-17.0.1.jsa");
-    Result withAnotherJdk = machine.withJdk("21.0.2").vmft("demo");
+    assertThat(machine.callsOf("java")).last().asString().contains("/classes-25.0.1.jsa");
+    Result withAnotherJdk = machine.withJdk("26.0.2").vmft("demo");
     assertThat(withAnotherJdk.err()).contains("preparing libraries");
     assertThat(withAnotherJdk.exit()).isZero();
   }
 
   @Test
   void movedCloneGetsNewClassArchive() throws Exception {
-    machine.withAllTools("17.0.1").vmft("demo");
+    machine.withAllTools("25.0.1").vmft("demo");
     Path moved = machine.clone.resolveSibling("moved");
     Files.move(machine.clone, moved);
     Files.createSymbolicLink(machine.clone, moved);
@@ -293,7 +294,7 @@ class LauncherTest {
 
   @Test
   void ignoresEditedTests() throws Exception {
-    machine.withAllTools("17.0.1").vmft("demo");
+    machine.withAllTools("25.0.1").vmft("demo");
     Files.createDirectories(machine.clone.resolve("demo/src/test/java"));
     Files.createFile(machine.clone.resolve("demo/src/test/java/MainTest.java"));
     assertThat(machine.vmft("demo").err()).isEmpty();
@@ -301,7 +302,7 @@ class LauncherTest {
 
   @Test
   void brokenBuildShowsErrorsAndIsRetried() throws Exception {
-    machine.withAllTools("17.0.1");
+    machine.withAllTools("25.0.1");
     machine.tool(
         "mvn", "echo '[INFO] noise'; echo '[ERROR] Main.java:[3,1] no such thing'; exit 1");
     Result result = machine.vmft("demo");
@@ -310,12 +311,12 @@ class LauncherTest {
         .contains("Main.java:[3,1] no such thing")
         .contains("full log: " + machine.clone.resolve("target/build.log"))
         .doesNotContain("noise");
-    assertThat(machine.withAllTools("17.0.1").vmft("demo").exit()).isZero();
+    assertThat(machine.withAllTools("25.0.1").vmft("demo").exit()).isZero();
   }
 
   @Test
   void commandsForDevelopersAlsoWorkBehindTheWordDev() throws Exception {
-    machine.withAllTools("17.0.1");
+    machine.withAllTools("25.0.1");
     assertThat(machine.vmft("dev", "fuzz", "--seed", "1").exit()).isZero();
     assertThat(machine.callsOf("java")).last().asString().endsWith("vmft.cli.Main fuzz --seed 1");
     assertThat(machine.vmft("dev", "--help").exit()).isZero();
@@ -324,7 +325,7 @@ class LauncherTest {
 
   @Test
   void concurrentLaunchesBuildOnce() throws Exception {
-    machine.withAllTools("17.0.1");
+    machine.withAllTools("25.0.1");
     Launch one = machine.start(Map.of(), "demo");
     Launch other = machine.start(Map.of(), "demo");
     assertThat(one.result().exit()).isZero();
@@ -334,15 +335,33 @@ class LauncherTest {
 
   @Test
   void passesExitCodeOn() throws Exception {
-    machine.withAllTools("17.0.1");
+    machine.withAllTools("25.0.1");
     assertThat(machine.vmftWith(Map.of("JAVA_EXIT", "5"), "replay").exit()).isEqualTo(5);
   }
 
   @Test
-  void passesOptionsOnlyToJdksThatKnowThem() throws Exception {
-    machine.withAllTools("17.0.1").vmft("demo");
-    assertThat(machine.callsOf("java")).last().asString().doesNotContain("native-access");
-    machine.withJdk("25").vmft("demo");
+  void refusesOldMavenBeforeItInstallsAnything() throws Exception {
+    machine.withAllTools("25.0.1").without("cc").tool("apt-get", "");
+    Path libraries = Files.createDirectory(folder.resolve("lib"));
+    Path core = Files.createFile(libraries.resolve("maven-core-3.9.11.jar"));
+    Result result = machine.vmft("demo");
+    assertThat(result.exit()).isEqualTo(3);
+    assertThat(result.err()).contains("Maven 3.10 or later", "maven.apache.org").hasLineCount(1);
+    assertThat(machine.callsOf("apt-get")).isEmpty();
+
+    Files.move(core, libraries.resolve("maven-core-3.10.0.jar"));
+    assertThat(machine.tool("cc", "").vmft("demo").exit()).isZero();
+  }
+
+  @Test
+  void passesOverAnOldJdk() throws Exception {
+    Result result = machine.withAllTools("21.0.2").vmft("doctor");
+    assertThat(result.out()).contains("jdk").doesNotContain("21.0.2");
+  }
+
+  @Test
+  void silencesWarningsAboutLibraries() throws Exception {
+    machine.withAllTools("25").vmft("demo");
     assertThat(machine.callsOf("java"))
         .last()
         .asString()
@@ -352,7 +371,7 @@ class LauncherTest {
   /** Many servers mount /tmp with noexec. */
   @Test
   void librariesUnpackNativeCodeOutsideOfTmp() throws Exception {
-    machine.withAllTools("17.0.1").vmft("tas");
+    machine.withAllTools("25.0.1").vmft("tas");
     Path temporary = machine.unicorn().resolveSibling("tmp");
     assertThat(temporary).isDirectory();
     assertThat(machine.callsOf("java"))
@@ -363,7 +382,7 @@ class LauncherTest {
 
   @Test
   void programWithASystemServiceIsUnpackedWithoutRoot() throws Exception {
-    machine.withAllTools("17.0.1").withUser(1000).tool("apt-get", "");
+    machine.withAllTools("25.0.1").withUser(1000).tool("apt-get", "");
     machine.tool(
         "dpkg",
         """
@@ -389,7 +408,7 @@ class LauncherTest {
 
   @Test
   void packageHasItsOwnJavaAndBuildsNothing() throws Exception {
-    machine.withJdk("17.0.1").copyIntoClone("tools/package/launcher");
+    machine.withJdk("25.0.1").copyIntoClone("tools/package/launcher");
     machine.bash(
         """
         rm tools/launcher/build.sh
@@ -421,11 +440,11 @@ class LauncherTest {
 
   @Test
   void doctorExplainsWithoutInstalling() throws Exception {
-    machine.tool("apt-get", "").tool("mvn", "echo Apache Maven 3.8.7");
+    machine.tool("apt-get", "").tool("mvn", "echo Apache Maven 3.10.3");
     Result result = machine.vmft("doctor");
     assertThat(result.exit()).isEqualTo(3);
     assertThat(result.out())
-        .containsPattern("ok +maven +Apache Maven 3.8.7")
+        .containsPattern("ok +maven +Apache Maven 3.10.3")
         .containsPattern("missing +riscv .*sudo apt-get install gcc-riscv64-unknown-elf");
     assertThat(machine.callsOf("apt-get")).isEmpty();
   }

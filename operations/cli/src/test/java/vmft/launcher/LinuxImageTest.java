@@ -350,7 +350,7 @@ class LinuxImageTest {
 
   @Test
   void demoBuildsItsGuestFirst() throws Exception {
-    machine.withAllTools("17.0.1").tool("make", MAKE);
+    machine.withAllTools("25.0.1").tool("make", MAKE);
     Result result = machine.vmftWith(environment(), "demo", "linux");
     assertThat(result.exit()).isZero();
     assertThat(result.err()).contains("linux-redis-server: ");
@@ -361,7 +361,7 @@ class LinuxImageTest {
   @ParameterizedTest
   @ValueSource(strings = {"soak", "bench --quick DISK", "bench linux", "demo linux-disk"})
   void commandsBuildTheLinuxGuestTheyNeed(String command) throws Exception {
-    machine.withAllTools("17.0.1").tool("make", MAKE).tool("mke2fs", "");
+    machine.withAllTools("25.0.1").tool("make", MAKE).tool("mke2fs", "");
     Result result = machine.vmftWith(environment(), command.split(" "));
     assertThat(result.exit()).isZero();
     assertThat(result.err()).contains("linux: ");
@@ -370,7 +370,7 @@ class LinuxImageTest {
 
   @Test
   void benchBuildsOnlyTheGuestsOfItsArchitectures() throws Exception {
-    machine.withAllTools("17.0.1").tool("make", MAKE).tool("x86_64-linux-gnu-gcc", "");
+    machine.withAllTools("25.0.1").tool("make", MAKE).tool("x86_64-linux-gnu-gcc", "");
     for (String name : List.of("linux-bench-redis", "linux-bench-redis-amd64")) {
       Files.createDirectories(guest(name));
       Files.writeString(guest(name).resolve("guest.properties"), "inputs=older");
@@ -389,7 +389,7 @@ class LinuxImageTest {
 
   @Test
   void benchBuildsNoGuestForWrongOptions() throws Exception {
-    machine.withAllTools("17.0.1").tool("make", MAKE).tool("mke2fs", "");
+    machine.withAllTools("25.0.1").tool("make", MAKE).tool("mke2fs", "");
     Map<String, String> refusing = new HashMap<>(environment());
     refusing.put("JAVA_EXIT", "2");
     Result result = machine.vmftWith(refusing, "bench", "VOLUME", "--only=redis");
@@ -399,14 +399,14 @@ class LinuxImageTest {
 
   @Test
   void explicitGuestIsNotBuilt() throws Exception {
-    machine.withAllTools("17.0.1").tool("make", MAKE);
+    machine.withAllTools("25.0.1").tool("make", MAKE);
     assertThat(machine.vmftWith(environment(), "soak", "--guest=mine").err())
         .doesNotContain("linux: ");
   }
 
   @Test
   void offlineDemoUsesExistingGuestOrFails() throws Exception {
-    machine.withAllTools("17.0.1").tool("make", MAKE);
+    machine.withAllTools("25.0.1").tool("make", MAKE);
     Result without = machine.vmftWith(offline(), "demo", "linux");
     assertThat(without.exit()).isEqualTo(3);
     assertThat(lastLine(without)).contains("online?");
@@ -421,7 +421,7 @@ class LinuxImageTest {
   @ParameterizedTest
   @ValueSource(strings = {"backups", "hosts", "damage"})
   void soakTestsWithPgbenchNeedTheGuestWithPostgresql(String soak) throws Exception {
-    machine.withAllTools("17.0.1").tool("make", MAKE);
+    machine.withAllTools("25.0.1").tool("make", MAKE);
     Files.createDirectories(guest("linux-postgresql"));
     Files.writeString(guest("linux-postgresql").resolve("guest.properties"), "inputs=older");
 
@@ -450,7 +450,7 @@ class LinuxImageTest {
   }
 
   private void withToolsOfTests() throws IOException {
-    machine.withAllTools("17.0.1").tool("make", MAKE).withTestReport("PairTest", "");
+    machine.withAllTools("25.0.1").tool("make", MAKE).withTestReport("PairTest", "");
     for (String tool :
         List.of(
             "passt",
@@ -554,7 +554,7 @@ class LinuxImageTest {
    * @param exit of the script that configures the packages in the guest
    */
   private void withToolsOfDebian(String exit) throws IOException {
-    machine.withAllTools("17.0.1").tool("make", MAKE).tool("mke2fs", "");
+    machine.withAllTools("25.0.1").tool("make", MAKE).tool("mke2fs", "");
     machine.tool("fakeroot", "echo >\"$3\"; cp \"$5/etc/apt/sources.list.d/debian.sources\" ~");
     Files.writeString(
         folder.resolve("jdk/bin/java"),

@@ -22,7 +22,7 @@ class ReleaseToolTest {
 
   @BeforeEach
   void createClone() throws IOException {
-    machine = new FakeMachine(folder).withAllTools("17.0.1").copyIntoClone("tools/release");
+    machine = new FakeMachine(folder).withAllTools("25.0.1").copyIntoClone("tools/release");
     machine.tool("git", "export PATH=/usr/local/bin:/usr/bin:/bin && exec git \"$@\"");
   }
 
@@ -65,7 +65,7 @@ class ReleaseToolTest {
     assertThat(release(commit).exit()).isZero();
     Path archive =
         folder.resolve(
-            "home/.cache/vmft/releases/" + commit + "/checks/lab/target/classes-17.0.1.jsa");
+            "home/.cache/vmft/releases/" + commit + "/checks/lab/target/classes-25.0.1.jsa");
     Files.write(archive, new byte[0]);
 
     assertThat(release(commit).err()).isEmpty();

@@ -25,7 +25,7 @@ class TestCommandTest {
 
   @BeforeEach
   void createMachine() throws IOException {
-    machine = new FakeMachine(folder).withAllTools("17.0.1").copyIntoClone(".ci");
+    machine = new FakeMachine(folder).withAllTools("25.0.1").copyIntoClone(".ci");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package vmft.run;
 
-import com.fasterxml.jackson.core.JsonParser;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -233,14 +234,14 @@ public record MachineOffer(
   static boolean isPrintable(String json) {
     try (JsonParser tokens = Json.MAPPER.createParser(json)) {
       while (tokens.nextToken() != null) {
-        for (char c : tokens.getText().toCharArray()) {
+        for (char c : tokens.getString().toCharArray()) {
           if (Character.isISOControl(c) && c != '\n') {
             return false;
           }
         }
       }
       return true;
-    } catch (IOException e) {
+    } catch (JacksonException e) {
       return false;
     }
   }

@@ -1,6 +1,6 @@
 package vmft.service.guest;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
+import tools.jackson.core.JacksonException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -113,7 +113,7 @@ public record Recipe(
       Recipe recipe = Json.MAPPER.readValue(json, Recipe.class);
       var unused = List.of(recipe.application(), recipe.keptImage(), recipe.keptCopies());
       return Optional.of(recipe);
-    } catch (JsonProcessingException | RuntimeException e) {
+    } catch (RuntimeException e) {
       return Optional.empty();
     }
   }

@@ -2,9 +2,9 @@ package vmft.service.image;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
+import tools.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
@@ -49,7 +49,7 @@ final class DockerLogins {
       Map<String, String> environment, Optional<String> registry, Path work)
       throws IOException, InterruptedException {
     JsonNode settings = settings(environment);
-    String store = settings.path("credsStore").asText("");
+    String store = settings.path("credsStore").asString("");
     if (!store.matches("[\\w.-]{1,64}")) {
       return Optional.empty();
     }
@@ -57,14 +57,14 @@ final class DockerLogins {
         settings.get("auths") instanceof ObjectNode own ? own : Json.MAPPER.createObjectNode();
     List<String> servers = new ArrayList<>();
     registry.ifPresentOrElse(
-        servers::add, () -> logins.fieldNames().forEachRemaining(servers::add));
+        servers::add, () -> servers.addAll(logins.propertyNames()));
     servers.removeIf(it -> settings.path("credHelpers").has(it)); // the tools ask those themselves
     String helper = "docker-credential-" + store;
     boolean hasAll = true;
     for (String server : servers) {
       JsonNode answer = ask(helper, server, environment);
-      String user = answer.path("Username").asText("");
-      String secret = answer.path("Secret").asText("");
+      String user = answer.path("Username").asString("");
+      String secret = answer.path("Secret").asString("");
       if (secret.isEmpty()) {
         hasAll = false;
       } else if (user.equals("<token>")) {
@@ -74,8 +74,7 @@ final class DockerLogins {
       }
     }
     Path folder = Files.createTempDirectory(work, "logins"); // only its owner can open it
-    Json.MAPPER.writeValue(
-        folder.resolve(FILE).toFile(), ((ObjectNode) settings).set("auths", logins));
+    Files.writeString(folder.resolve(FILE), Json.line(((ObjectNode) settings).set("auths", logins)));
     environment.put(FOLDER, folder.toString());
     return hasAll ? Optional.empty() : Optional.of(helper);
   }
@@ -87,7 +86,7 @@ final class DockerLogins {
             ? Path.of(UserFolders.home(environment) + "/.docker", FILE)
             : Path.of(folder, FILE);
     try {
-      return Json.MAPPER.readTree(file.toFile());
+      return Json.parse(Files.readAllBytes(file), JsonNode.class);
     } catch (IOException e) {
       return MissingNode.getInstance(); // the tool names a file that is damaged
     }
@@ -105,7 +104,7 @@ final class DockerLogins {
         question.write(server.getBytes(UTF_8));
       }
       return process.waitFor(HELPER_TIMEOUT_SECONDS, TimeUnit.SECONDS) && process.exitValue() == 0
-          ? Json.MAPPER.readTree(process.getInputStream().readNBytes(MAX_ANSWER_BYTES))
+          ? Json.parse(process.getInputStream().readNBytes(MAX_ANSWER_BYTES), JsonNode.class)
           : MissingNode.getInstance();
     } catch (IOException e) {
       return MissingNode.getInstance();

@@ -1,6 +1,6 @@
 package vmft.service.image;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,8 +44,8 @@ public record Image(String digest, Processor processor, List<Layer> layers, Conf
       List<String> volumes = new ArrayList<>();
       config
           .path("Volumes")
-          .fieldNames()
-          .forEachRemaining(path -> volumes.add(Mount.requireTarget("/" + path)));
+          .propertyNames()
+          .forEach(path -> volumes.add(Mount.requireTarget("/" + path)));
       JsonNode health = config.path("Healthcheck");
       return new Config(
           texts(config.path("Entrypoint")),
@@ -61,7 +61,7 @@ public record Image(String digest, Processor processor, List<Layer> layers, Conf
               time(health, "Timeout"),
               time(health, "StartPeriod"),
               time(health, "StartInterval"),
-              health.path("Retries").asInt()));
+              health.path("Retries").asInt(0)));
     }
 
     /** Returns the configuration of an image that has only files and an environment. */
@@ -78,16 +78,16 @@ public record Image(String digest, Processor processor, List<Layer> layers, Conf
     }
 
     private static Duration time(JsonNode health, String name) {
-      return Duration.ofNanos(health.path(name).asLong());
+      return Duration.ofNanos(health.path(name).asLong(0));
     }
 
     private static Optional<String> text(JsonNode value) {
-      return Optional.ofNullable(value.textValue()).filter(it -> !it.isEmpty());
+      return Optional.ofNullable(value.stringValue(null)).filter(it -> !it.isEmpty());
     }
 
     private static List<String> texts(JsonNode list) {
       List<String> texts = new ArrayList<>();
-      list.forEach(item -> texts.add(item.asText()));
+      list.forEach(item -> texts.add(item.asString("")));
       if (texts.stream().anyMatch(it -> it.indexOf(0) >= 0)) {
         throw new IllegalArgumentException("expected texts without the character 0");
       }

@@ -2,7 +2,7 @@ package vmft.service.image;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -193,10 +193,10 @@ public record ImageStore(Path folder, Path work, Progress progress, Processor pr
     JsonNode copied =
         json(
             Files.readAllBytes(
-                blob(json(Files.readAllBytes(index)).at("/manifests/0/digest").asText())));
+                blob(json(Files.readAllBytes(index)).at("/manifests/0/digest").asString(""))));
     List<Layer> layers = new ArrayList<>();
     for (JsonNode layer : copied.path("layers")) {
-      String digest = layer.path("digest").asText();
+      String digest = layer.path("digest").asString("");
       layers.add(new Layer(digest, blob(digest)));
       DurableFile.adopt(blob(digest));
     }
@@ -215,7 +215,7 @@ public record ImageStore(Path folder, Path work, Progress progress, Processor pr
   /** Attestations have the platform {@code unknown}. */
   private static List<String> namesOf(List<JsonNode> platforms) {
     return platforms.stream()
-        .map(it -> it.path("os").asText() + "/" + it.path("architecture").asText())
+        .map(it -> it.path("os").asString("") + "/" + it.path("architecture").asString(""))
         .filter(it -> !it.startsWith("unknown/"))
         .distinct()
         .toList();

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,7 +126,7 @@ final class SettingsTest {
           """)
   void entrypointAndCommandCombineAsInDocker(String key, String arguments) throws IOException {
     assertThat(process(web(key)).path("args"))
-        .extracting(JsonNode::asText)
+        .extracting(JsonNode::asString)
         .containsExactly(arguments.split(" ", -1));
   }
 
@@ -170,7 +170,7 @@ final class SettingsTest {
     Map<String, String> files =
         web("environment: {A: %s}\ncommand: [%1$s]\nhealthcheck: {test: %1$s}".formatted(written));
 
-    assertThat(process(files).at("/args/1").asText()).isEqualTo(text);
+    assertThat(process(files).at("/args/1").asString()).isEqualTo(text);
     assertThat(
             plan(files, "check") + shell(files.get("web/settings"), "eval \"show $environment\""))
         .startsWith("[/bin/sh][-c][%s][--env=A=%1$s]".formatted(text));
