@@ -70,7 +70,7 @@
     <!-- Mere style: a @return alone is summary enough, an operator table is known, old switches may stay, an
          enum's ordinal may index an array; and the annotation of format methods would be one more library. -->
     <errorprone.off>-Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:AnnotateFormatMethod:OFF -Xep:EnumOrdinal:OFF</errorprone.off>
-    <google-java-format.version>1.28.0</google-java-format.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
     <spotless.plugin.version>3.12.0</spotless.plugin.version>
     <compiler.plugin.version>3.16.0</compiler.plugin.version>
     <surefire.plugin.version>3.7.0</surefire.plugin.version>

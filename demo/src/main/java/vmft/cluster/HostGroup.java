@@ -485,11 +485,10 @@ public final class HostGroup implements AutoCloseable {
    * of each.
    */
   public List<Checkup> awaitProtectionOfAll() throws InterruptedException {
-    return awaitAll(
-        it ->
-            it.health().level() == Health.Level.PROTECTED
-                && it.holder().orElseThrow().reach().gateways().stream()
-                    .allMatch(gateway -> gateway.fault() == null));
+    return awaitAll(it ->
+        it.health().level() == Health.Level.PROTECTED
+            && it.holder().orElseThrow().reach().gateways().stream()
+                .allMatch(gateway -> gateway.fault() == null));
   }
 
   /** What a host is for a protected machine: primary, backup or spare. */

@@ -71,11 +71,10 @@ class DurableTest {
 
   private static void awaitNote(VmftProcess up, String text) throws InterruptedException {
     assertThat(up.await(event -> event.detail() != null && event.detail().contains(text), PATIENCE))
-        .as(
-            () ->
-                text
-                    + " in "
-                    + up.events().stream().map(Event::detail).filter(Objects::nonNull).toList())
+        .as(() ->
+            text
+                + " in "
+                + up.events().stream().map(Event::detail).filter(Objects::nonNull).toList())
         .isPresent();
   }
 

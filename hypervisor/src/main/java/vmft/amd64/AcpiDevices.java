@@ -73,13 +73,12 @@ final class AcpiDevices {
             .array();
     byte[][] routes =
         pci.functions.stream()
-            .map(
-                it ->
-                    list(
-                        number(it.number() << 16 | 0xffff),
-                        number(0),
-                        number(0),
-                        number(it.slot().interrupt())))
+            .map(it ->
+                list(
+                    number(it.number() << 16 | 0xffff),
+                    number(0),
+                    number(0),
+                    number(it.slot().interrupt())))
             .toArray(byte[][]::new);
     return device(
         "PCI0",
@@ -98,14 +97,13 @@ final class AcpiDevices {
     card.slot().ifPresent(it -> parts.addAll(List.of(name("_SUN", number(it)), method("_EJ0", 1))));
     byte[] onlyLabels = sized(bytes(BUFFER), bytes(BYTE, 1, 1 << 7 | 1));
     card.onboardIndex()
-        .ifPresent(
-            it ->
-                parts.add(
-                    method(
-                        "_DSM",
-                        4,
-                        sized(bytes(IF), bytes(THIRD_ARGUMENT, RETURN), list(number(it), text(""))),
-                        join(bytes(RETURN), onlyLabels))));
+        .ifPresent(it ->
+            parts.add(
+                method(
+                    "_DSM",
+                    4,
+                    sized(bytes(IF), bytes(THIRD_ARGUMENT, RETURN), list(number(it), text(""))),
+                    join(bytes(RETURN), onlyLabels))));
     return device("CARD", parts.toArray(byte[][]::new));
   }
 

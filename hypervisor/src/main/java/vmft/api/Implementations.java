@@ -9,12 +9,11 @@ final class Implementations {
   static <T> T of(Class<T> type) {
     return ServiceLoader.load(type, type.getClassLoader())
         .findFirst()
-        .orElseThrow(
-            () ->
-                new MachineException(
-                    MachineException.Reason.UNAVAILABLE,
-                    "META-INF/services/%s is missing; keep it when you repackage vmft's jars"
-                        .formatted(type.getName()),
-                    null));
+        .orElseThrow(() ->
+            new MachineException(
+                MachineException.Reason.UNAVAILABLE,
+                "META-INF/services/%s is missing; keep it when you repackage vmft's jars"
+                    .formatted(type.getName()),
+                null));
   }
 }

@@ -59,22 +59,21 @@ public final class Loader extends Setup<MachineLoader> implements MachineLoader 
     if (origin != null) {
       throw Failures.badInput("snapshot names the start of a trace; leave it out for restore");
     }
-    return Failures.translating(
-        () -> {
-          SnapshotFile saved = SnapshotFile.open(source);
-          TraceHeader description = saved.description();
-          TracedMachine traced = traced(description);
-          Machine machine = create(traced);
-          MachineId copy = MachineId.create(description.identity().machine().name());
-          Origin start = new Origin(saved.identity(copy, machine.engineIdentity()), traced.files());
-          LiveMachine live = live(machine, start, saved.at().guestTicks(), traced.disk());
-          if (machine.hasRemoteDisk()) {
-            live.close();
-            throw Failures.badInput(
-                "%s: expected a machine with a disk image, found a disk on a server", source);
-          }
-          return live.forProgram();
-        });
+    return Failures.translating(() -> {
+      SnapshotFile saved = SnapshotFile.open(source);
+      TraceHeader description = saved.description();
+      TracedMachine traced = traced(description);
+      Machine machine = create(traced);
+      MachineId copy = MachineId.create(description.identity().machine().name());
+      Origin start = new Origin(saved.identity(copy, machine.engineIdentity()), traced.files());
+      LiveMachine live = live(machine, start, saved.at().guestTicks(), traced.disk());
+      if (machine.hasRemoteDisk()) {
+        live.close();
+        throw Failures.badInput(
+            "%s: expected a machine with a disk image, found a disk on a server", source);
+      }
+      return live.forProgram();
+    });
   }
 
   @Override
@@ -87,25 +86,24 @@ public final class Loader extends Setup<MachineLoader> implements MachineLoader 
     if (SnapshotFile.isSnapshot(source)) {
       throw Failures.badInput("%s: expected a trace, found a snapshot; call restore", source);
     }
-    return Failures.translating(
-        () -> {
-          TraceReader trace = TraceReader.open(source);
-          try {
-            TracedMachine traced = traced(trace.header());
-            Machine machine = create(traced);
-            String recorded = trace.header().identity().engine();
-            String found = machine.engineIdentity();
-            if (Engine.of(recorded) == Engine.of(found) && !recorded.equals(found)) {
-              Failures.closeAll(machine, traced.disk());
-              throw new OtherRelease(source, trace.header());
-            }
-            return OneCall.into(
-                Replay.class, new TraceReplay(machine, trace, traced.disk(), deviceNames()));
-          } catch (IOException | RuntimeException e) {
-            Failures.closeAll(trace);
-            throw e;
-          }
-        });
+    return Failures.translating(() -> {
+      TraceReader trace = TraceReader.open(source);
+      try {
+        TracedMachine traced = traced(trace.header());
+        Machine machine = create(traced);
+        String recorded = trace.header().identity().engine();
+        String found = machine.engineIdentity();
+        if (Engine.of(recorded) == Engine.of(found) && !recorded.equals(found)) {
+          Failures.closeAll(machine, traced.disk());
+          throw new OtherRelease(source, trace.header());
+        }
+        return OneCall.into(
+            Replay.class, new TraceReplay(machine, trace, traced.disk(), deviceNames()));
+      } catch (IOException | RuntimeException e) {
+        Failures.closeAll(trace);
+        throw e;
+      }
+    });
   }
 
   private TracedMachine traced(TraceHeader header) {

@@ -214,12 +214,11 @@ public final class Devices {
 
   private Map<Place, byte[]> collect(BiConsumer<Device, StateWriter> write) {
     Map<Place, byte[]> states = byPlace();
-    devices.forEach(
-        (place, device) -> {
-          StateWriter out = new StateWriter();
-          write.accept(device, out);
-          states.put(place, out.toBytes());
-        });
+    devices.forEach((place, device) -> {
+      StateWriter out = new StateWriter();
+      write.accept(device, out);
+      states.put(place, out.toBytes());
+    });
     return states;
   }
 
@@ -274,15 +273,14 @@ public final class Devices {
    * @throws RuntimeException if the bytes are no valid state
    */
   void restore(ByteBuffer in) {
-    devices.forEach(
-        (place, device) -> {
-          byte[] bytes = new byte[Math.min(in.getInt(), in.remaining())];
-          in.get(bytes);
-          ByteBuffer state = ByteBuffer.wrap(bytes);
-          device.restore(state);
-          if (state.hasRemaining()) {
-            throw new IllegalArgumentException(place + ": state is too long");
-          }
-        });
+    devices.forEach((place, device) -> {
+      byte[] bytes = new byte[Math.min(in.getInt(), in.remaining())];
+      in.get(bytes);
+      ByteBuffer state = ByteBuffer.wrap(bytes);
+      device.restore(state);
+      if (state.hasRemaining()) {
+        throw new IllegalArgumentException(place + ": state is too long");
+      }
+    });
   }
 }

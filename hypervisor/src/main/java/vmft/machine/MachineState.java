@@ -90,11 +90,10 @@ record MachineState(List<? extends CpuState> harts, long[] turn, Map<Place, byte
     if (turn.length > 0) {
       listing.put("turn", Arrays.toString(turn));
     }
-    devices.forEach(
-        (place, state) ->
-            listing.put(
-                "device " + place.name().toLowerCase(Locale.ROOT).replace('_', ' '),
-                HexFormat.of().formatHex(state)));
+    devices.forEach((place, state) ->
+        listing.put(
+            "device " + place.name().toLowerCase(Locale.ROOT).replace('_', ' '),
+            HexFormat.of().formatHex(state)));
     return listing;
   }
 

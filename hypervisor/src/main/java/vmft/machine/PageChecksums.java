@@ -52,12 +52,11 @@ public final class PageChecksums {
 
   void update(BitSet changedPages) {
     changedPages.stream()
-        .forEach(
-            page -> {
-              int checksum = Checksum.of(memory.page(page)) ^ ZERO_PAGE;
-              digest += digest(page, checksum) - digest(page, checksums[page]);
-              checksums[page] = checksum;
-            });
+        .forEach(page -> {
+          int checksum = Checksum.of(memory.page(page)) ^ ZERO_PAGE;
+          digest += digest(page, checksum) - digest(page, checksums[page]);
+          checksums[page] = checksum;
+        });
   }
 
   private static long digest(int page, int checksum) {

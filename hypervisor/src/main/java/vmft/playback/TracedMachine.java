@@ -287,16 +287,15 @@ public final class TracedMachine {
         .flatMap(this::tryToLoad)
         .filter(found -> found.image().sha256().equals(ImageIdentity.of(header.identity()).image()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                failure(
-                    Failure.BAD_INPUT,
-                    "cannot find the guest image, recorded from %s with sha256 %s; name it with"
-                        + " %s",
-                    header.guestFiles().replace("\n", ", "),
-                    ImageIdentity.of(header.identity()).image(),
-                    caller.option.apply(
-                        source.toAbsolutePath().equals(recorded.snapshot()) ? "kernel" : "image")));
+        .orElseThrow(() ->
+            failure(
+                Failure.BAD_INPUT,
+                "cannot find the guest image, recorded from %s with sha256 %s; name it with"
+                    + " %s",
+                header.guestFiles().replace("\n", ", "),
+                ImageIdentity.of(header.identity()).image(),
+                caller.option.apply(
+                    source.toAbsolutePath().equals(recorded.snapshot()) ? "kernel" : "image")));
   }
 
   private DiskFile findDisk(ImageDisk recorded, GuestFiles chosen, boolean mayBeKept) {

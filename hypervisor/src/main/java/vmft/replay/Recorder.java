@@ -245,11 +245,10 @@ public final class Recorder implements EventSource {
   public void settle(ReplayableMachine machine, OutputSink outputs) {
     bytesAtThisStop = 0;
     unrecordedOutputs.addAll(machine.takeOutputs());
-    machine.drainAnswers(
-        (kind, count, value) -> {
-          recordOutputsBefore(count, outputs);
-          log.append(entryOf(kind, count, value));
-        });
+    machine.drainAnswers((kind, count, value) -> {
+      recordOutputsBefore(count, outputs);
+      log.append(entryOf(kind, count, value));
+    });
     recordOutputsBefore(Long.MAX_VALUE, outputs);
   }
 

@@ -50,10 +50,9 @@ public enum Engine {
           "engine unicorn: runs only riscv64 machines; use --engine jit");
     }
     obstacleTo(Architecture.AMD64)
-        .ifPresent(
-            why -> {
-              throw new EngineUnavailableException("this host " + why);
-            });
+        .ifPresent(why -> {
+          throw new EngineUnavailableException("this host " + why);
+        });
     if (this == JIT && tuning.windows() != Amd64Engine.Thresholds.NEVER) {
       SelfTest.obstacleToWindows().ifPresent(WindowRules::turnOff);
     }

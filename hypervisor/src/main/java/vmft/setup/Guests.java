@@ -103,10 +103,9 @@ public final class Guests {
         .flatMap(Guests::filesIn)
         .filter(file -> file.toString().endsWith(".elf") || GuestFolder.isOne(file))
         .map(file -> file.getFileName().toString().replace(".elf", ""))
-        .filter(
-            name ->
-                name.matches("[^-]*(-amd64)?")
-                    || GuestFolder.isOne(resolve(name))) // variants for tests
+        .filter(name ->
+            name.matches("[^-]*(-amd64)?")
+                || GuestFolder.isOne(resolve(name))) // variants for tests
         .sorted()
         .toList();
   }

@@ -142,23 +142,21 @@ final class CheckpointWriter {
   void write(Taken taken) {
     parts
         .checkpoints()
-        .run(
-            () -> {
-              publish(taken, writeFile(taken));
-              taken.inFull.ifPresent(this::rewrite);
-              onEnded();
-            });
+        .run(() -> {
+          publish(taken, writeFile(taken));
+          taken.inFull.ifPresent(this::rewrite);
+          onEnded();
+        });
   }
 
   /** One worker alone renames and deletes checkpoints. */
   private void rewrite(Taken taken) {
     parts
         .rewrites()
-        .run(
-            () -> {
-              CheckpointSize size = writeFile(taken);
-              parts.checkpoints().run(() -> onRewritten(taken, size));
-            });
+        .run(() -> {
+          CheckpointSize size = writeFile(taken);
+          parts.checkpoints().run(() -> onRewritten(taken, size));
+        });
   }
 
   private void onRewritten(Taken taken, CheckpointSize size) {
@@ -225,14 +223,13 @@ final class CheckpointWriter {
   private void publish(Taken taken, CheckpointSize size) {
     StoreFiles files = parts.files();
     if (!hasFailed()) {
-      store.attempt(
-          () -> {
-            // A recovery repeats only the changes that were not complete at the checkpoint.
-            parts.volume().ifPresent(StoredVolume::flush);
-            files.rename(taken.unfinished(), taken.name.toString());
-            onWritten(taken.name, size);
-            prune();
-          });
+      store.attempt(() -> {
+        // A recovery repeats only the changes that were not complete at the checkpoint.
+        parts.volume().ifPresent(StoredVolume::flush);
+        files.rename(taken.unfinished(), taken.name.toString());
+        onWritten(taken.name, size);
+        prune();
+      });
     }
     if (hasFailed()) {
       store.attempt(() -> files.delete(taken.unfinished()));

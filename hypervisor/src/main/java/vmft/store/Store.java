@@ -301,17 +301,16 @@ public final class Store {
       last = cuts;
       syncs = failure == null && wantedSync > synced;
     }
-    attempt(
-        () -> {
-          jobs.forEach(Runnable::run);
-          if (syncs) {
-            sync(last);
-            listener.run();
-          }
-          if (!jobs.isEmpty()) {
-            log.markIfDue();
-          }
-        });
+    attempt(() -> {
+      jobs.forEach(Runnable::run);
+      if (syncs) {
+        sync(last);
+        listener.run();
+      }
+      if (!jobs.isEmpty()) {
+        log.markIfDue();
+      }
+    });
     taken.forEach(checkpoints::write);
     boolean failed = failure().isPresent();
     if (failed) {

@@ -183,11 +183,10 @@ class DeviceTest {
     }
     assertThat(refusals)
         .isNotEmpty()
-        .allSatisfy(
-            refusal ->
-                assertThat(refusal)
-                    .isInstanceOf(IllegalStateException.class)
-                    .hasMessageContaining("the machine is running"));
+        .allSatisfy(refusal ->
+            assertThat(refusal)
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("the machine is running"));
   }
 
   @Test

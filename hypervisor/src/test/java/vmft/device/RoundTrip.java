@@ -38,16 +38,15 @@ public final class RoundTrip {
     HostileInput.from(saved)
         .refusedWith(MalformedDataException.class)
         .inputs(100)
-        .feedTo(
-            state -> {
-              try {
-                restored.restore(ByteBuffer.wrap(state));
-              } catch (RuntimeException e) {
-                throw new MalformedDataException("refused");
-              }
-              access(restored, windowBytes, new Random(state.length));
-              save(restored);
-            });
+        .feedTo(state -> {
+          try {
+            restored.restore(ByteBuffer.wrap(state));
+          } catch (RuntimeException e) {
+            throw new MalformedDataException("refused");
+          }
+          access(restored, windowBytes, new Random(state.length));
+          save(restored);
+        });
   }
 
   private static void access(Device device, int windowBytes, Random random) {

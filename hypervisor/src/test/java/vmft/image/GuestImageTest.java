@@ -160,17 +160,16 @@ class GuestImageTest {
   void survivesHostileImages() {
     HostileInput.from(elf().build(), CODE)
         .refusedWith(BadImageException.class)
-        .feedTo(
-            file -> {
-              GuestImage image = RiscvImages.parse("g", file, RAM);
-              for (Segment segment : image.segments()) {
-                assertThat(RAM.contains(segment.address(), segment.memoryBytes())).isTrue();
-                assertThat(segment.data().remaining()).isLessThanOrEqualTo((int) RAM.length());
-              }
-              if (ElfFile.isElf(ByteBuffer.wrap(file))) {
-                ElfFile.find("tohost", "g", file);
-              }
-            });
+        .feedTo(file -> {
+          GuestImage image = RiscvImages.parse("g", file, RAM);
+          for (Segment segment : image.segments()) {
+            assertThat(RAM.contains(segment.address(), segment.memoryBytes())).isTrue();
+            assertThat(segment.data().remaining()).isLessThanOrEqualTo((int) RAM.length());
+          }
+          if (ElfFile.isElf(ByteBuffer.wrap(file))) {
+            ElfFile.find("tohost", "g", file);
+          }
+        });
   }
 
   @Test

@@ -281,13 +281,12 @@ final class DevicesFuzzTest implements FuzzTarget {
       long extension = steps.pick(EXTENSIONS);
       int function = steps.pick(8);
       long[] arguments = {steps.number(), steps.number(), steps.number()};
-      execute(
-          bus -> {
-            System.arraycopy(arguments, 0, engine.state.x(), 10, arguments.length);
-            engine.writeRegister(16, function);
-            engine.writeRegister(17, extension);
-            engine.callsFirmware = Boot.of(image).supervisor();
-          });
+      execute(bus -> {
+        System.arraycopy(arguments, 0, engine.state.x(), 10, arguments.length);
+        engine.writeRegister(16, function);
+        engine.writeRegister(17, extension);
+        engine.callsFirmware = Boot.of(image).supervisor();
+      });
     }
 
     /** One frame, or the segments of a large one, joined as far as the guest has room. */

@@ -71,12 +71,11 @@ class MachineConfigTest {
             MachineConfig.DEFAULT.withDisk(disk).withBootArguments("a=b c").canonicalText(),
             MachineConfig.DEFAULT.withDisk(remote).withoutRestart().canonicalText(),
             MachineConfig.DEFAULT.withSlots(VirtioSlots.parse("legacy,none,net")).canonicalText())
-        .feedTo(
-            bytes -> {
-              String text = new String(bytes, UTF_8);
-              assertThat(MachineConfig.parse(text).canonicalText()).isEqualTo(text);
-              MachineConfig.continued(text);
-            });
+        .feedTo(bytes -> {
+          String text = new String(bytes, UTF_8);
+          assertThat(MachineConfig.parse(text).canonicalText()).isEqualTo(text);
+          MachineConfig.continued(text);
+        });
   }
 
   @Test

@@ -126,15 +126,14 @@ class MachineTest {
   @Test
   void alarmOfRealTimeClockInterruptsThroughPlic() {
     long clock = MemoryMap.RTC.base();
-    engine.blocks.add(
-        bus -> {
-          bus.write(PLIC + 4 * 11, 4, 1);
-          bus.write(PLIC + 0x2000, 4, 1 << 11);
-          setTimer(bus, 2000);
-          bus.write(clock + 0x10, 4, 1);
-          bus.write(clock + 0x0c, 4, 0);
-          bus.write(clock + 0x08, 4, 100_000);
-        });
+    engine.blocks.add(bus -> {
+      bus.write(PLIC + 4 * 11, 4, 1);
+      bus.write(PLIC + 0x2000, 4, 1 << 11);
+      setTimer(bus, 2000);
+      bus.write(clock + 0x10, 4, 1);
+      bus.write(clock + 0x0c, 4, 0);
+      bus.write(clock + 0x08, 4, 100_000);
+    });
     assertThat(machine.run(100)).isEqualTo(StopReason.ATTENTION);
     assertThat(machine.timerDeadline()).isEqualTo(1000);
     machine.apply(new TimerExpired(10));
@@ -145,11 +144,10 @@ class MachineTest {
   @Test
   void clearedInterruptLeavesHartWithinTheAccess() {
     assertThat(engine.lines).as("mtimecmp is 0").isEqualTo(RiscvEngine.MTIP);
-    engine.blocks.add(
-        bus -> {
-          setTimer(bus, 1000);
-          assertThat(engine.lines).isZero();
-        });
+    engine.blocks.add(bus -> {
+      setTimer(bus, 1000);
+      assertThat(engine.lines).isZero();
+    });
     machine.run(10);
   }
 
@@ -164,13 +162,12 @@ class MachineTest {
 
   @Test
   void consoleInputInterruptsThroughPlic() {
-    engine.blocks.add(
-        bus -> {
-          setTimer(bus, 1000);
-          bus.write(UART + 1, 1, 1);
-          bus.write(PLIC + 4 * 10, 4, 1);
-          bus.write(PLIC + 0x2000, 4, 1 << 10);
-        });
+    engine.blocks.add(bus -> {
+      setTimer(bus, 1000);
+      bus.write(UART + 1, 1, 1);
+      bus.write(PLIC + 4 * 10, 4, 1);
+      bus.write(PLIC + 0x2000, 4, 1 << 10);
+    });
     machine.run(10);
     machine.apply(new ConsoleInput(10, 'a'));
     assertThat(engine.lines).isEqualTo(RiscvEngine.MEIP);
@@ -198,11 +195,10 @@ class MachineTest {
 
   @Test
   void guestPowersOffPermanently() {
-    engine.blocks.add(
-        bus -> {
-          bus.write(UART, 1, '!');
-          bus.write(FINISHER, 4, 3 << 16 | 0x3333);
-        });
+    engine.blocks.add(bus -> {
+      bus.write(UART, 1, '!');
+      bus.write(FINISHER, 4, 3 << 16 | 0x3333);
+    });
     machine.run(100);
     assertThat(machine.poweredOff()).isTrue();
     assertThat(machine.exitCode()).isEqualTo(3);
@@ -222,14 +218,13 @@ class MachineTest {
   @Test
   void resetReloadsImageAndKeepsCount() {
     PageChecksums atPowerOn = machine.pageChecksums();
-    engine.blocks.add(
-        bus -> {
-          setTimer(bus, 1);
-          bus.write(UART + 7, 1, 0x55);
-          engine.memory().putLong(MemoryMap.RAM_BASE, -1);
-          engine.memory().putLong(MemoryMap.RAM_BASE + 0x10_0000, -1);
-          engine.state.x()[5] = 7;
-        });
+    engine.blocks.add(bus -> {
+      setTimer(bus, 1);
+      bus.write(UART + 7, 1, 0x55);
+      engine.memory().putLong(MemoryMap.RAM_BASE, -1);
+      engine.memory().putLong(MemoryMap.RAM_BASE + 0x10_0000, -1);
+      engine.state.x()[5] = 7;
+    });
     machine.run(10);
     machine.apply(new TimerExpired(10));
     machine.apply(new Control(10, Command.RESET));
@@ -262,13 +257,12 @@ class MachineTest {
   @Test
   void virtioDevicesAreWhereTheUserPlacesThem() {
     Machine placed = newMachine(CONFIG.withSlots(VirtioSlots.parse("legacy,none,rng")));
-    engine.blocks.add(
-        bus -> {
-          assertThat(bus.read(0x1000_1008, 4)).as("empty").isZero();
-          assertThat(bus.read(0x1000_2008, 4)).as("entropy").isEqualTo(4);
-          assertThat(bus.read(0x1000_2004, 4)).as("legacy transport").isEqualTo(1);
-          assertThat(bus.read(0x1000_3008, 4)).as("no network").isZero();
-        });
+    engine.blocks.add(bus -> {
+      assertThat(bus.read(0x1000_1008, 4)).as("empty").isZero();
+      assertThat(bus.read(0x1000_2008, 4)).as("entropy").isEqualTo(4);
+      assertThat(bus.read(0x1000_2004, 4)).as("legacy transport").isEqualTo(1);
+      assertThat(bus.read(0x1000_3008, 4)).as("no network").isZero();
+    });
     placed.run(10);
     assertThat(engine.blocks).isEmpty();
   }
@@ -276,12 +270,11 @@ class MachineTest {
   @Test
   void explainsStoppedDevicesToOperatorButNotWithoutEnd() {
     for (int i = 0; i < 200; i++) {
-      engine.blocks.add(
-          bus -> {
-            bus.write(0x1000_3070, 4, 0); // resets the entropy source
-            bus.write(0x1000_3038, 4, 5000); // queue size
-            bus.write(0x1000_3044, 4, 1); // ready
-          });
+      engine.blocks.add(bus -> {
+        bus.write(0x1000_3070, 4, 0); // resets the entropy source
+        bus.write(0x1000_3038, 4, 5000); // queue size
+        bus.write(0x1000_3044, 4, 1); // ready
+      });
       machine.run(10_000);
     }
     assertThat(machine.takeNotes())
@@ -293,12 +286,11 @@ class MachineTest {
 
   @Test
   void unknownRegistersReadZero() {
-    engine.blocks.add(
-        bus -> {
-          assertThat(bus.read(0x1000_1000, 4)).isEqualTo(0x7472_6976);
-          assertThat(bus.read(0x1000_1008, 4)).isZero();
-          assertThat(bus.read(UART + 0xffc, 4)).isZero();
-        });
+    engine.blocks.add(bus -> {
+      assertThat(bus.read(0x1000_1000, 4)).isEqualTo(0x7472_6976);
+      assertThat(bus.read(0x1000_1008, 4)).isZero();
+      assertThat(bus.read(UART + 0xffc, 4)).isZero();
+    });
     machine.run(10);
     assertThat(engine.blocks).isEmpty();
   }

@@ -153,11 +153,10 @@ class PostponedWorkTest {
 
   @Test
   void idleGuestDoesNotDelayItsRead() {
-    engine.blocks.add(
-        bus -> {
-          bus.write(MemoryMap.CLINT.base() + 0x4004, 4, -1); // no timer interrupt
-          read(bus, 20 << 20);
-        });
+    engine.blocks.add(bus -> {
+      bus.write(MemoryMap.CLINT.base() + 0x4004, 4, -1); // no timer interrupt
+      read(bus, 20 << 20);
+    });
     engine.waitsAtEnd = true;
     machine.run(1000);
     for (int stop = 0; stop < 3; stop++) {
@@ -191,12 +190,11 @@ class PostponedWorkTest {
     for (int i = 0; i < 20_000; i++) {
       int bytes = SECTOR * (1 + guest.nextInt(SECTORS / 3)); // up to four stops
       boolean reads = guest.nextInt(100) == 0;
-      engine.blocks.add(
-          bus -> {
-            if (reads && completed() == engine.memory().getShort(TABLE + 0x802)) {
-              read(bus, bytes);
-            }
-          });
+      engine.blocks.add(bus -> {
+        if (reads && completed() == engine.memory().getShort(TABLE + 0x802)) {
+          read(bus, bytes);
+        }
+      });
     }
     List<String> history = new ArrayList<>();
     for (long at = 0; at < 150_000; ) {

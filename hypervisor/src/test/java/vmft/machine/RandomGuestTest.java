@@ -127,15 +127,14 @@ class RandomGuestTest {
         .refusedWith(MalformedDataException.class)
         .inputs(50)
         .allocatingAtMost(32 << 20)
-        .feedTo(
-            state -> {
-              Machine machine = machine(engine);
-              restore(machine, forged(state));
-              Random accesses = new Random(state.length);
-              for (int step = 0; step < 100 && !machine.poweredOff(); step++) {
-                step(machine, engine[0], accesses);
-              }
-            });
+        .feedTo(state -> {
+          Machine machine = machine(engine);
+          restore(machine, forged(state));
+          Random accesses = new Random(state.length);
+          for (int step = 0; step < 100 && !machine.poweredOff(); step++) {
+            step(machine, engine[0], accesses);
+          }
+        });
   }
 
   /** Does what {@link #machineSurvivesHostileState} does, with code that really runs. */
@@ -158,20 +157,19 @@ class RandomGuestTest {
         .refusedWith(MalformedDataException.class)
         .inputs(30)
         .allocatingAtMost(32 << 20)
-        .feedTo(
-            state -> {
-              try (Machine machine = new Machine(config, image, Engine.JIT.factory())) {
-                restore(machine, forged(state));
-                machine.memory().write(MemoryMap.RAM_BASE, code.array(), 0, code.capacity());
-                machine.answerLive(new GuestClock(0, System.nanoTime()));
-                long end = machine.count() + 10_000;
-                while (machine.count() < end && !machine.waiting() && !machine.poweredOff()) {
-                  machine.run(end);
-                  machine.drainAnswers((kind, count, value) -> {});
-                }
-                machine.digest(true);
-              }
-            });
+        .feedTo(state -> {
+          try (Machine machine = new Machine(config, image, Engine.JIT.factory())) {
+            restore(machine, forged(state));
+            machine.memory().write(MemoryMap.RAM_BASE, code.array(), 0, code.capacity());
+            machine.answerLive(new GuestClock(0, System.nanoTime()));
+            long end = machine.count() + 10_000;
+            while (machine.count() < end && !machine.waiting() && !machine.poweredOff()) {
+              machine.run(end);
+              machine.drainAnswers((kind, count, value) -> {});
+            }
+            machine.digest(true);
+          }
+        });
   }
 
   private static MachineSnapshot forged(byte[] state) {

@@ -173,13 +173,12 @@ class AccessedBitsTest extends EveryEngineTest {
           Map.of(Csr.SATP, 8L << 60 | ROOT >>> 12, Csr.MEDELEG, 1L << 13));
       AtomicBoolean done = new AtomicBoolean();
       Thread other =
-          new Thread(
-              () -> {
-                while (!done.get()) {
-                  guest.engine.requestStop();
-                  LockSupport.parkNanos(1000);
-                }
-              });
+          new Thread(() -> {
+            while (!done.get()) {
+              guest.engine.requestStop();
+              LockSupport.parkNanos(1000);
+            }
+          });
       other.start();
       int found = 0;
       for (int i = 0; i < 10_000; i++) {

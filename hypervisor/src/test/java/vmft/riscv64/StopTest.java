@@ -27,11 +27,10 @@ class StopTest extends EveryEngineTest {
       for (int i = 0; i < 50; i++) {
         CountDownLatch started = new CountDownLatch(1);
         Thread other =
-            new Thread(
-                () -> {
-                  started.countDown();
-                  guest.engine.requestStop();
-                });
+            new Thread(() -> {
+              started.countDown();
+              guest.engine.requestStop();
+            });
         other.start();
         started.await();
         assertThat(guest.run(Long.MAX_VALUE)).isEqualTo(StopReason.REQUESTED);
@@ -61,13 +60,12 @@ class StopTest extends EveryEngineTest {
     try (Guest guest = new Guest(program)) {
       AtomicBoolean done = new AtomicBoolean();
       Thread other =
-          new Thread(
-              () -> {
-                while (!done.get()) {
-                  guest.engine.requestStop();
-                  LockSupport.parkNanos(1000);
-                }
-              });
+          new Thread(() -> {
+            while (!done.get()) {
+              guest.engine.requestStop();
+              LockSupport.parkNanos(1000);
+            }
+          });
       other.start();
       long last = -1;
       for (int i = 0; i < 2000; i++) {
@@ -120,15 +118,14 @@ class StopTest extends EveryEngineTest {
             new Assembler().padTo(0xffe).nop(),
             0x1100,
             new Assembler().padTo(0x200).beq(ZERO, ZERO, "on").padTo(0x1100).label("on"));
-    programs.forEach(
-        (stop, program) -> {
-          try (Guest guest = new Guest(program.padTo(0x3000))) {
-            assertThat(guest.run(1)).isEqualTo(StopReason.LIMIT);
-            assertThat(guest.pc()).isEqualTo(Guest.RAM + stop);
-            assertThat(guest.run(guest.engine.count() + 1)).isEqualTo(StopReason.LIMIT);
-            assertThat(guest.pc()).isEqualTo(Guest.RAM + 0x2000);
-          }
-        });
+    programs.forEach((stop, program) -> {
+      try (Guest guest = new Guest(program.padTo(0x3000))) {
+        assertThat(guest.run(1)).isEqualTo(StopReason.LIMIT);
+        assertThat(guest.pc()).isEqualTo(Guest.RAM + stop);
+        assertThat(guest.run(guest.engine.count() + 1)).isEqualTo(StopReason.LIMIT);
+        assertThat(guest.pc()).isEqualTo(Guest.RAM + 0x2000);
+      }
+    });
   }
 
   /** System instructions are executed outside generated code. */

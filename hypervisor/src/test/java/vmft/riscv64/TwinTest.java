@@ -115,9 +115,8 @@ class TwinTest extends EveryEngineTest {
       primary.engine.answerLive(new GuestClock(0, System.nanoTime()));
       for (int event = 0; event < 60; event++) {
         step(primary, primary.engine.count() + 1 + random.nextInt(300));
-        primary.engine.drainAnswers(
-            (kind, count, value) ->
-                assertThat(backup.engine.offerAnswer(kind, count, value)).isTrue());
+        primary.engine.drainAnswers((kind, count, value) ->
+            assertThat(backup.engine.offerAnswer(kind, count, value)).isTrue());
         reach(backup, primary.engine.count(), random);
         assertThat(backup.state())
             .as("seed %d", seed)

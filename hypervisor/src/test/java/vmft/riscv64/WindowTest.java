@@ -252,11 +252,10 @@ class WindowTest {
   @ValueSource(ints = {0, 2, 3})
   void atomicsSetTheSameBitsAndRaiseTheSameFaults(int first) {
     start(
-        wanderer(
-            p -> {
-              p.word(and(A2, A2, -8)).word(atomic(first, T0, first == 2 ? ZERO : A3));
-              p.add(SUM, SUM, T0).word(atomic(3, T0, A3)).add(SUM, SUM, T0);
-            }));
+        wanderer(p -> {
+          p.word(and(A2, A2, -8)).word(atomic(first, T0, first == 2 ? ZERO : A3));
+          p.add(SUM, SUM, T0).word(atomic(3, T0, A3)).add(SUM, SUM, T0);
+        }));
     for (int i = 0; i < 10; i++) {
       jit.takeChangedPages();
       runBoth(jit.count() + 20_000);

@@ -84,11 +84,10 @@ class GuestFolderTest {
     HostileInput.from("kernel=Image\ninitrd=/srv/initrd\nappend=a\\u0020b\nmemory-mib=256\n")
         .refusedWith(VmftException.class)
         .inputs(100)
-        .feedTo(
-            text -> {
-              Files.write(folder.resolve("guest.properties"), text);
-              GuestFolder.read(folder);
-            });
+        .feedTo(text -> {
+          Files.write(folder.resolve("guest.properties"), text);
+          GuestFolder.read(folder);
+        });
   }
 
   @ParameterizedTest

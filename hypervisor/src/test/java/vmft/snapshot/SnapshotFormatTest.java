@@ -176,15 +176,14 @@ class SnapshotFormatTest {
         .refusedWith(MalformedDataException.class)
         .inputs(100)
         .allocatingAtMost(4 << 20)
-        .feedTo(
-            part -> {
-              SnapshotReader reader = new SnapshotReader(target);
-              if (part.length >= Part.HEADER_BYTES) {
-                int kind = Math.floorMod(part[0], Kind.values().length);
-                ByteBuffer body = ByteBuffer.wrap(part).position(Part.HEADER_BYTES).slice();
-                reader.accept(new Part(Kind.values()[kind], body).encode());
-              }
-            });
+        .feedTo(part -> {
+          SnapshotReader reader = new SnapshotReader(target);
+          if (part.length >= Part.HEADER_BYTES) {
+            int kind = Math.floorMod(part[0], Kind.values().length);
+            ByteBuffer body = ByteBuffer.wrap(part).position(Part.HEADER_BYTES).slice();
+            reader.accept(new Part(Kind.values()[kind], body).encode());
+          }
+        });
   }
 
   private static byte[] forged(Kind kind, int length, byte[] rest) {

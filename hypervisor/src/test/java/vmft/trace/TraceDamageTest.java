@@ -135,17 +135,16 @@ class TraceDamageTest {
     HostileInput.from(sound)
         .refusedWith(TraceException.class)
         .inputs(100)
-        .feedTo(
-            bytes -> {
-              Files.write(file, withValidChecksums(bytes));
-              try (TraceReader reader = TraceReader.open(file)) {
-                for (TraceReader.Cursor all = reader.fromStart(); all.hasNext(); ) {
-                  all.next();
-                  assertThat(all.position()).isNotNull();
-                }
-                reader.fromCount(1000);
-              }
-            });
+        .feedTo(bytes -> {
+          Files.write(file, withValidChecksums(bytes));
+          try (TraceReader reader = TraceReader.open(file)) {
+            for (TraceReader.Cursor all = reader.fromStart(); all.hasNext(); ) {
+              all.next();
+              assertThat(all.position()).isNotNull();
+            }
+            reader.fromCount(1000);
+          }
+        });
   }
 
   private static byte[] withValidChecksums(byte[] bytes) {

@@ -261,12 +261,8 @@ public final class MessageCodec {
   private static Optional<ChannelProto.Peer> encode(Peer peer) {
     return Optional.of(peer)
         .filter(it -> it.id().isNamed())
-        .map(
-            it ->
-                ChannelProto.Peer.newBuilder()
-                    .setReplica(it.id().text())
-                    .setHost(it.host())
-                    .build());
+        .map(it ->
+            ChannelProto.Peer.newBuilder().setReplica(it.id().text()).setHost(it.host()).build());
   }
 
   private static Peer decode(ChannelProto.Peer peer) {

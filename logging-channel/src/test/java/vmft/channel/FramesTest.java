@@ -100,15 +100,14 @@ class FramesTest {
         });
     HostileInput.from(payloads)
         .refusedWith(MalformedDataException.class)
-        .feedTo(
-            payload -> {
-              ByteBuffer frame = ByteBuffer.wrap(Frames.wrap(payload));
-              Message message = new Frames.Decoder(TERM).decode(frame).orElseThrow();
-              if (message instanceof Batch batch) {
-                EntryCodec.unpack(batch.entries(), batch.entryCount());
-              }
-              new Frames.Encoder(TERM).encode(message);
-            });
+        .feedTo(payload -> {
+          ByteBuffer frame = ByteBuffer.wrap(Frames.wrap(payload));
+          Message message = new Frames.Decoder(TERM).decode(frame).orElseThrow();
+          if (message instanceof Batch batch) {
+            EntryCodec.unpack(batch.entries(), batch.entryCount());
+          }
+          new Frames.Encoder(TERM).encode(message);
+        });
   }
 
   @Test

@@ -36,14 +36,13 @@ class HeartbeatTest {
   void hostileDatagramIsIgnored() {
     byte[] valid = HEARTBEAT.encode();
     HostileInput.from(Arrays.copyOfRange(valid, Integer.BYTES, valid.length))
-        .feedTo(
-            message -> {
-              CRC32C crc = new CRC32C();
-              crc.update(message);
-              ByteBuffer datagram = ByteBuffer.allocate(Integer.BYTES + message.length);
-              datagram.putInt((int) crc.getValue()).put(message).flip();
-              Heartbeat.decode(datagram).ifPresent(Heartbeat::encode);
-            });
+        .feedTo(message -> {
+          CRC32C crc = new CRC32C();
+          crc.update(message);
+          ByteBuffer datagram = ByteBuffer.allocate(Integer.BYTES + message.length);
+          datagram.putInt((int) crc.getValue()).put(message).flip();
+          Heartbeat.decode(datagram).ifPresent(Heartbeat::encode);
+        });
   }
 
   @Test

@@ -25,11 +25,10 @@ class HostAndPortTest {
   @Test
   void survivesHostileText() {
     HostileInput.from("127.0.0.1:7000", "host-b:0", "[::1]:65535")
-        .feedTextTo(
-            text -> {
-              HostAndPort address = HostAndPort.parse(text);
-              assertThat(HostAndPort.parse(address.toString())).isEqualTo(address);
-            });
+        .feedTextTo(text -> {
+          HostAndPort address = HostAndPort.parse(text);
+          assertThat(HostAndPort.parse(address.toString())).isEqualTo(address);
+        });
   }
 
   @Test

@@ -68,13 +68,12 @@ public final class FileDiskLink implements DiskLink, AutoCloseable {
     void execute(Runnable task) {
       unfinished.incrementAndGet();
       try {
-        thread.execute(
-            () -> {
-              busySince = clock.getAsLong();
-              task.run();
-              busySince = null;
-              unfinished.decrementAndGet();
-            });
+        thread.execute(() -> {
+          busySince = clock.getAsLong();
+          task.run();
+          busySince = null;
+          unfinished.decrementAndGet();
+        });
       } catch (RejectedExecutionException e) {
         // The link is closed, so its requests are dropped.
       }

@@ -157,14 +157,13 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     live.self = follower.self;
     live.identity = follower.identity.in(winner.term);
     live.offReason = follower.log.endSeen() ? "the machine was switched off" : null;
-    winner.heir.ifPresent(
-        heir -> {
-          BackupLink backup = live.linkTo(heir.peer(), false);
-          backup.onWelcome(new Welcome());
-          backup.onSnapshotTaken(live.logEnd, follower.log.horizon(), live.now());
-          var unused = backup.acknowledge(heir.acknowledgement(), live.now());
-          live.backups.add(backup);
-        });
+    winner.heir.ifPresent(heir -> {
+      BackupLink backup = live.linkTo(heir.peer(), false);
+      backup.onWelcome(new Welcome());
+      backup.onSnapshotTaken(live.logEnd, follower.log.horizon(), live.now());
+      var unused = backup.acknowledge(heir.acknowledgement(), live.now());
+      live.backups.add(backup);
+    });
     live.goLive(winner.why);
 
     return live;

@@ -82,10 +82,9 @@ record PlannedChange(Kind kind, BackupLink backup, String why, boolean servesNob
           new Objection(Objection.Cause.BACKUP_RECOVERED, "the backup replays again"));
     }
     if (kind == Kind.DISMISS
-        && !backups.any(
-            it ->
-                it != backup
-                    && (it.obstacle() == Obstacle.NONE || backup.obstacle() != Obstacle.NONE))) {
+        && !backups.any(it ->
+            it != backup
+                && (it.obstacle() == Obstacle.NONE || backup.obstacle() != Obstacle.NONE))) {
       return Optional.of(
           new Objection(Objection.Cause.BACKUP_NEEDED, "no other backup could take over"));
     }

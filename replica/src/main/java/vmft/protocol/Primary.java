@@ -97,13 +97,8 @@ final class Primary extends WithBackup {
     } else {
       backups
           .first(BackupLink::isStuck)
-          .ifPresent(
-              it ->
-                  plan(
-                      PlannedChange.Kind.DROP_STUCK,
-                      it,
-                      "it has replayed nothing for 10 s",
-                      false));
+          .ifPresent(it ->
+              plan(PlannedChange.Kind.DROP_STUCK, it, "it has replayed nothing for 10 s", false));
     }
   }
 

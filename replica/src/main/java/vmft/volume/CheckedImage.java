@@ -373,15 +373,14 @@ public final class CheckedImage implements BlockStore {
 
   /** How many regions from this one on should have only zeros. It reads nothing. */
   public int blankRegions(int first, int most) throws IOException {
-    return locked(
-        () -> {
-          int count = 0;
-          while (count < Math.min(most, layout.regions() - first)
-              && table.summary(first + count).matches(BlockChecksum.ZEROS)) {
-            count++;
-          }
-          return count;
-        });
+    return locked(() -> {
+      int count = 0;
+      while (count < Math.min(most, layout.regions() - first)
+          && table.summary(first + count).matches(BlockChecksum.ZEROS)) {
+        count++;
+      }
+      return count;
+    });
   }
 
   /** How many of these regions, from the first one on, lie in a hole. That may take seconds. */
@@ -405,11 +404,10 @@ public final class CheckedImage implements BlockStore {
     // The guest does not wait for this read. If it writes meanwhile, the region is read again.
     image.read(blocks);
     boolean intact =
-        locked(
-            () -> {
-              table.scrubPage(region);
-              return compare(blocks);
-            });
+        locked(() -> {
+          table.scrubPage(region);
+          return compare(blocks);
+        });
     if (!intact) {
       readRepairing(blocks);
       if (!readOnly()) {
@@ -552,26 +550,24 @@ public final class CheckedImage implements BlockStore {
 
   /** Makes a block count as damaged until it has this checksum. Its content stays. */
   void expect(long block, BlockChecksum checksum) throws IOException {
-    locked(
-        () -> {
-          table.beforeChange(layout.regionOf(block)).set(layout.indexOf(block), checksum);
-          setDamaged(block, true);
-          return null;
-        });
+    locked(() -> {
+      table.beforeChange(layout.regionOf(block)).set(layout.indexOf(block), checksum);
+      setDamaged(block, true);
+      return null;
+    });
   }
 
   /** Hashes all blocks again with another key, as they are. */
   void useKey(long key) throws IOException {
     synchronized (cooling) {
-      locked(
-          () -> {
-            if (key != table.hash().key()) {
-              table.restart(key, table.revision(), false);
-              damage.clear();
-              damagedBlocks.set(0);
-            }
-            return null;
-          });
+      locked(() -> {
+        if (key != table.hash().key()) {
+          table.restart(key, table.revision(), false);
+          damage.clear();
+          damagedBlocks.set(0);
+        }
+        return null;
+      });
     }
   }
 
@@ -584,11 +580,10 @@ public final class CheckedImage implements BlockStore {
 
   /** Gives one region its checksums, and returns false if all have theirs. */
   public boolean hashNext() throws IOException {
-    return locked(
-        () -> {
-          int region = table.unhashedRegion();
-          return region >= 0 && table.page(region) != null;
-        });
+    return locked(() -> {
+      int region = table.unhashedRegion();
+      return region >= 0 && table.page(region) != null;
+    });
   }
 
   /**
@@ -608,11 +603,10 @@ public final class CheckedImage implements BlockStore {
       parts.image.flush();
       parts.table.flush();
       long revision =
-          locked(
-              () -> {
-                table.endCooling(idle);
-                return table.revision();
-              });
+          locked(() -> {
+            table.endCooling(idle);
+            return table.revision();
+          });
       parts.table.flush();
       parts.observer.onDurable(new Revision(revision));
     }

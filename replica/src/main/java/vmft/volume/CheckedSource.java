@@ -14,16 +14,15 @@ public record CheckedSource(CheckedImage image) implements CopySource {
       throw new IOException("expected a region of the volume, found " + firstRegion);
     }
     Checksums summaries = new Checksums(Math.min(MAX_SUMMARIES, regions - firstRegion));
-    return image.locked(
-        () -> {
-          for (int index = 0; index < summaries.count(); index++) {
-            summaries.set(index, image.table().summary(firstRegion + index));
-          }
-          return ByteBuffer.allocate(Long.BYTES + summaries.toBytes().length)
-              .putLong(image.table().hash().key())
-              .put(summaries.toBytes())
-              .array();
-        });
+    return image.locked(() -> {
+      for (int index = 0; index < summaries.count(); index++) {
+        summaries.set(index, image.table().summary(firstRegion + index));
+      }
+      return ByteBuffer.allocate(Long.BYTES + summaries.toBytes().length)
+          .putLong(image.table().hash().key())
+          .put(summaries.toBytes())
+          .array();
+    });
   }
 
   @Override

@@ -68,14 +68,13 @@ public final class ImageCopy {
     if (first == 0) {
       image.useKey(key);
     }
-    image.locked(
-        () -> {
-          for (int index = 0; index < theirs.count(); index++) {
-            BlockChecksum own = image.table().summary(first + index);
-            differing.set(first + index, !own.matches(theirs.get(index)));
-          }
-          return null;
-        });
+    image.locked(() -> {
+      for (int index = 0; index < theirs.count(); index++) {
+        BlockChecksum own = image.table().summary(first + index);
+        differing.set(first + index, !own.matches(theirs.get(index)));
+      }
+      return null;
+    });
   }
 
   private long bytes() {

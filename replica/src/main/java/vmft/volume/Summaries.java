@@ -86,11 +86,8 @@ final class Summaries {
 
   /** Depends on each summary and its place, except in these regions. */
   long root(BitSet without) {
-    return sum(
-        (region, summary) ->
-            without.get(region)
-                ? 0
-                : (summary.high() * SPREAD + summary.low()) * (2L * region + 1));
+    return sum((region, summary) ->
+        without.get(region) ? 0 : (summary.high() * SPREAD + summary.low()) * (2L * region + 1));
   }
 
   long regionsWithData(BitSet without) {

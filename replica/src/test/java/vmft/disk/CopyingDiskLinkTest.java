@@ -176,10 +176,9 @@ class CopyingDiskLinkTest {
 
   @Test
   void replicaEndsIfTheLiveDiskIsLost() throws Exception {
-    connect(
-        () -> {
-          throw new IOException("it burns");
-        });
+    connect(() -> {
+      throw new IOException("it burns");
+    });
     link.submit(FIRST);
     assertThat(next()).isEqualTo("cannot copy the live replica's disk: it burns");
     assertThat(heard.poll(100, TimeUnit.MILLISECONDS)).as("once").isNull();

@@ -44,11 +44,10 @@ class WatchdogTest implements Watchdog.Guest, Watchdog.Listener {
       count += free && !idle && !watchdog.holdsGuest() ? 10 * instructionsPerMilli : 0;
       watchdog
           .onTurn(this, now)
-          .ifPresent(
-              it -> {
-                commands.add(it);
-                watchdog.onCommand(it, now);
-              });
+          .ifPresent(it -> {
+            commands.add(it);
+            watchdog.onCommand(it, now);
+          });
     }
   }
 

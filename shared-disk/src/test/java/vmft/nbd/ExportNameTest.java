@@ -29,15 +29,14 @@ final class ExportNameTest {
   @Test
   void survivesHostileText() {
     HostileInput.from("disk", "disk;frozen;flushed", "disk;machine=m;epoch=3;begin")
-        .feedTextTo(
-            text -> {
-              try {
-                ExportName name = ExportName.parse(text);
-                assertThat(ExportName.parse(name.text())).isEqualTo(name);
-              } catch (SecurityException e) {
-                assertThat(e).hasMessageNotContaining("\n");
-              }
-            });
+        .feedTextTo(text -> {
+          try {
+            ExportName name = ExportName.parse(text);
+            assertThat(ExportName.parse(name.text())).isEqualTo(name);
+          } catch (SecurityException e) {
+            assertThat(e).hasMessageNotContaining("\n");
+          }
+        });
   }
 
   @Test

@@ -13,11 +13,10 @@ final class NbdUriTest {
   @Test
   void survivesHostileText() {
     HostileInput.from("nbd://host/disk", "nbds://[::1]:10809/a%20b", "nbd://my_host:1")
-        .feedTextTo(
-            text -> {
-              NbdUri uri = NbdUri.parse(text);
-              assertThat(NbdUri.parse(uri.toString())).isEqualTo(uri);
-            });
+        .feedTextTo(text -> {
+          NbdUri uri = NbdUri.parse(text);
+          assertThat(NbdUri.parse(uri.toString())).isEqualTo(uri);
+        });
   }
 
   @Test

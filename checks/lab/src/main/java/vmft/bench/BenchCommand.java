@@ -450,13 +450,12 @@ public final class BenchCommand extends Subcommand {
         .map(Path::of)
         .filter(folder -> Files.isRegularFile(folder.resolve("spin.elf")))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new VmftException(
-                    Failure.MISSING,
-                    Program.named(
-                            "VMFT_GUESTS: expected the folder of vmft's own guests, found '%s'; start the benchmark with ./vmft bench")
-                        .formatted(folders)));
+        .orElseThrow(() ->
+            new VmftException(
+                Failure.MISSING,
+                Program.named(
+                        "VMFT_GUESTS: expected the folder of vmft's own guests, found '%s'; start the benchmark with ./vmft bench")
+                    .formatted(folders)));
   }
 
   private void report(String progress) {

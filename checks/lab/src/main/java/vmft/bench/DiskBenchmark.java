@@ -78,11 +78,10 @@ record DiskBenchmark(Workbench bench, GuestFolder linux, int factor) {
         "the log of the last 0.2 s of a phase may be missing, so rates of short phases are rough");
     laps.forEach((name, lap) -> sheet.add(name, "MiB/s", lap.mibPerSecond(mib)));
     Lap alone = laps.remove(ALONE);
-    laps.forEach(
-        (name, lap) -> {
-          sheet.add(name + " / alone, throughput", "", alone.over(lap, Lap::wallNanos));
-          sheet.add("log, " + name, "Mbit/s", lap.logMbitPerSecond());
-          sheet.add("log for each byte moved, " + name, "B", lap.logBytes() / (mib * (1 << 20)));
-        });
+    laps.forEach((name, lap) -> {
+      sheet.add(name + " / alone, throughput", "", alone.over(lap, Lap::wallNanos));
+      sheet.add("log, " + name, "Mbit/s", lap.logMbitPerSecond());
+      sheet.add("log for each byte moved, " + name, "B", lap.logBytes() / (mib * (1 << 20)));
+    });
   }
 }

@@ -103,9 +103,8 @@ final class DurableBenchmark {
       slowest.during().forEach(millis -> sheet.add(PAUSE, "ms", millis));
       slowest
           .before()
-          .forEach(
-              millis ->
-                  sheet.add("slowest answer in the same time before it: durable", "ms", millis));
+          .forEach(millis ->
+              sheet.add("slowest answer in the same time before it: durable", "ms", millis));
     }
     long before = written(replica);
     long answers = set(redis, CONNECTIONS, load, new CheckpointPauses()).getTotalCount();

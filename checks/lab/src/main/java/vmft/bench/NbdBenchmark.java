@@ -2,11 +2,11 @@ package vmft.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
 import vmft.channel.HostAndPort;
 import vmft.cluster.ChildProcess;
 import vmft.cluster.Cluster;
@@ -127,8 +127,7 @@ record NbdBenchmark(Workbench bench) {
     Session.run("fio, " + job, command);
     String text = Files.readString(output, UTF_8);
     String report = text.substring(Math.max(0, text.indexOf('{'))); // after warnings
-    JsonNode result =
-        Json.parse(report.getBytes(UTF_8), JsonNode.class);
+    JsonNode result = Json.parse(report.getBytes(UTF_8), JsonNode.class);
     double rate =
         result
             .at("/jobs/0/" + (job.pattern().endsWith("read") ? "read" : "write") + "/iops")

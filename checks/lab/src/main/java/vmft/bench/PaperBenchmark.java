@@ -142,9 +142,8 @@ record PaperBenchmark(
   private void addDatabase(Map<String, Lap> laps) {
     Sheet sheet = sheet("a database", "PostgreSQL under pgbench; the paper has Oracle and MS-SQL");
     add(sheet, laps, "0.99 and 0.94", "12 and 18");
-    laps.forEach(
-        (name, lap) ->
-            sheet.add("transactions, " + name, "1/s", transactions() * 1e9 / lap.wallNanos()));
+    laps.forEach((name, lap) ->
+        sheet.add("transactions, " + name, "1/s", transactions() * 1e9 / lap.wallNanos()));
     sheet.note("four connections wait for the backup at each statement; the paper has 80 and 16");
   }
 
@@ -152,10 +151,9 @@ record PaperBenchmark(
     Sheet sheet = sheet("an idle guest", "the same database without clients");
     sheet.add(LOG, MBIT, laps.get(PROTECTED).logMbitPerSecond());
     sheet.quotePaper(LOG, "0.5 to 1.5");
-    laps.forEach(
-        (name, lap) ->
-            sheet.add(
-                "the guest's thread, " + name, "% core", 100.0 * lap.cpuNanos() / lap.wallNanos()));
+    laps.forEach((name, lap) ->
+        sheet.add(
+            "the guest's thread, " + name, "% core", 100.0 * lap.cpuNanos() / lap.wallNanos()));
   }
 
   /** The paper's figures are those with a logging channel of 1 and of 10 Gbit/s. */

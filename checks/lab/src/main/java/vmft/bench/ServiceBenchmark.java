@@ -276,12 +276,11 @@ record ServiceBenchmark(
         lineup.bench().progress(contender + ": " + load.name());
         Result result = apply(client, load, seconds, rate, meters);
         sheet(load).add(contender, "1/s", result.rate);
-        result.costs.forEach(
-            (meter, cost) -> {
-              if (cost > 0) { // else it lacks such threads, or does not count that
-                sheet(load).add(contender + meter.suffix, meter.unit, cost);
-              }
-            });
+        result.costs.forEach((meter, cost) -> {
+          if (cost > 0) { // else it lacks such threads, or does not count that
+            sheet(load).add(contender + meter.suffix, meter.unit, cost);
+          }
+        });
         countSystemCalls(client, load, result.rate);
       } catch (ClusterException e) {
         if (!Lineup.isQemu(contender)) { // its failure must not cost the other figures

@@ -83,10 +83,8 @@ record StreamBenchmark(Workbench bench, GuestFolder linux, int mib) {
         "protected / alone, throughput",
         "",
         laps.get(Workbench.ALONE).over(guarded, Lap::wallNanos));
-    laps.forEach(
-        (name, lap) ->
-            sheet.add(
-                name + ", CPU time of the guest's thread", "ms/MiB", lap.cpuNanos() / 1e6 / mib));
+    laps.forEach((name, lap) ->
+        sheet.add(name + ", CPU time of the guest's thread", "ms/MiB", lap.cpuNanos() / 1e6 / mib));
     sheet.add("log for each byte", "B", guarded.logBytes() / (double) ((long) mib << 20));
   }
 

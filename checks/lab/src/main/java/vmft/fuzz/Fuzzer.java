@@ -131,11 +131,10 @@ public final class Fuzzer implements AutoCloseable {
       compare(text, "f" + i, one.f()[i], other.f()[i]);
     }
     one.csrs()
-        .forEach(
-            (csr, value) -> {
-              String name = "csr 0x" + Integer.toHexString(csr);
-              compare(text, name, value, other.csrs().getOrDefault(csr, value));
-            });
+        .forEach((csr, value) -> {
+          String name = "csr 0x" + Integer.toHexString(csr);
+          compare(text, name, value, other.csrs().getOrDefault(csr, value));
+        });
     return text.toString();
   }
 

@@ -98,10 +98,9 @@ final class FuzzCommand extends Subcommand {
       throw new IllegalArgumentException("--smp needs --arch riscv64");
     }
     Engine.obstacleTo(architecture)
-        .ifPresent(
-            why -> {
-              throw new EngineUnavailableException("this host " + why);
-            });
+        .ifPresent(why -> {
+          throw new EngineUnavailableException("this host " + why);
+        });
     Timer watchdog = new Timer(true);
     try (Amd64Fuzzer fuzzer = hostile ? new HostileFuzzer() : new UserFuzzer()) {
       int status =

@@ -116,9 +116,8 @@ final class CompilerWorkload extends Workload {
         threads.broken(),
         "the shells stayed open, and every result is right",
         echo.answers + " answers");
-    shells.forEach(
-        (language, shell) ->
-            proof.check(
-                shell.answers.get() > 0, language + " gave results", shell.answers + " programs"));
+    shells.forEach((language, shell) ->
+        proof.check(
+            shell.answers.get() > 0, language + " gave results", shell.answers + " programs"));
   }
 }

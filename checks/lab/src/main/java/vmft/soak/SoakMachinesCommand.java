@@ -149,10 +149,9 @@ public final class SoakMachinesCommand extends Demo {
 
   private static boolean allHaveLeftTheVictim(Fleet fleet) {
     return fleet.machines().values().stream()
-        .allMatch(
-            it ->
-                !it.holder().host().equals(VICTIM)
-                    && it.backup().filter(backup -> !backup.host().equals(VICTIM)).isPresent());
+        .allMatch(it ->
+            !it.holder().host().equals(VICTIM)
+                && it.backup().filter(backup -> !backup.host().equals(VICTIM)).isPresent());
   }
 
   /** Adds one to a number in each machine, and tells whether all then have this value. */

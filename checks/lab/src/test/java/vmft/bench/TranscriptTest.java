@@ -15,15 +15,15 @@ class TranscriptTest {
           1,
           """
 
-      OpenSBI v1.3
-      vmft: init
-      begin gzip 1.00
-      gzip: result
-      end gzip 2.00
-      begin awk 2.00
-      awk: not found
-      vmft: ended with 127 after 3.00 s
-      """);
+          OpenSBI v1.3
+          vmft: init
+          begin gzip 1.00
+          gzip: result
+          end gzip 2.00
+          begin awk 2.00
+          awk: not found
+          vmft: ended with 127 after 3.00 s
+          """);
 
   @Test
   void measuresEachPhaseBetweenItsLines() {

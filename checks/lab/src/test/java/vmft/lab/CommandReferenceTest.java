@@ -90,13 +90,12 @@ class CommandReferenceTest {
   private void addOptionsOfUp() {
     addTable("Options of up", "option", "effect");
     OptionGroups.of(up)
-        .forEach(
-            (subject, options) -> {
-              if (!subject.equals("Other options")) {
-                addRow("**" + subject + "**", "");
-                options.forEach(it -> addRow(usage(it), firstSentence(it.description())));
-              }
-            });
+        .forEach((subject, options) -> {
+          if (!subject.equals("Other options")) {
+            addRow("**" + subject + "**", "");
+            options.forEach(it -> addRow(usage(it), firstSentence(it.description())));
+          }
+        });
   }
 
   private void addExitCode(String codeAndMeaning) {

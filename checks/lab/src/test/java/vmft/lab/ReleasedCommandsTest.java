@@ -134,22 +134,20 @@ class ReleasedCommandsTest {
     present.get("replica").addAll(NEVER_PASSED);
 
     released()
-        .forEach(
-            (command, options) -> {
-              assertThat(present).containsKey(command);
-              assertThat(options)
-                  .as(command)
-                  .filteredOn(it -> !present.get(command).contains(it))
-                  .isEmpty();
-            });
+        .forEach((command, options) -> {
+          assertThat(present).containsKey(command);
+          assertThat(options)
+              .as(command)
+              .filteredOn(it -> !present.get(command).contains(it))
+              .isEmpty();
+        });
   }
 
   @Test
   void optionsThatACommandNeverTookAreUsageErrors() {
     vmft.setErr(new PrintWriter(Writer.nullWriter()));
-    NEVER_TAKEN.forEach(
-        (command, options) ->
-            assertThat(options).as(command).allMatch(it -> vmft.execute(command, "kv", it) == 2));
+    NEVER_TAKEN.forEach((command, options) ->
+        assertThat(options).as(command).allMatch(it -> vmft.execute(command, "kv", it) == 2));
   }
 
   /** Fails from the commit that sets a new version until the list has that release's options. */
@@ -186,13 +184,12 @@ class ReleasedCommandsTest {
       CommandLine parent, String prefix, Map<String, Set<String>> commands) {
     parent
         .getSubcommands()
-        .forEach(
-            (name, command) -> {
-              Set<String> options = commands.computeIfAbsent(prefix + name, it -> new TreeSet<>());
-              options.addAll(command.getCommandSpec().optionsMap().keySet());
-              options.removeAll(Set.of("-h", "--help", "-V", "--version"));
-              addSubcommands(command, prefix + name + " ", commands);
-            });
+        .forEach((name, command) -> {
+          Set<String> options = commands.computeIfAbsent(prefix + name, it -> new TreeSet<>());
+          options.addAll(command.getCommandSpec().optionsMap().keySet());
+          options.removeAll(Set.of("-h", "--help", "-V", "--version"));
+          addSubcommands(command, prefix + name + " ", commands);
+        });
   }
 
   @Test

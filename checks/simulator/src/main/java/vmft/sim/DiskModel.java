@@ -139,11 +139,10 @@ final class DiskModel implements DiskDevice.Observer {
   /** The content of every block; empty for blocks that may change without another request. */
   List<Optional<BlockContent>> stableContent() {
     return IntStream.range(0, SimStorage.BLOCKS)
-        .mapToObj(
-            i ->
-                blocks.get(i).isStable() && !storage.reverted(i)
-                    ? Optional.of(storage.read(i))
-                    : Optional.<BlockContent>empty())
+        .mapToObj(i ->
+            blocks.get(i).isStable() && !storage.reverted(i)
+                ? Optional.of(storage.read(i))
+                : Optional.<BlockContent>empty())
         .toList();
   }
 }

@@ -65,14 +65,13 @@ final class JoiningDisk {
     SimDiskConnection connection =
         source.connect(host, Optional.empty(), new SimDiskConnection.Client() {});
     host.runLater(RETRY_PAUSE, this::openViewAgain); // the server may have lost its power
-    connection.toServer(
-        () ->
-            source.view(
-                connection,
-                content -> {
-                  connection.closeByClient();
-                  host.runWhenAwake(() -> onView(content));
-                }));
+    connection.toServer(() ->
+        source.view(
+            connection,
+            content -> {
+              connection.closeByClient();
+              host.runWhenAwake(() -> onView(content));
+            }));
   }
 
   private void openViewAgain() {

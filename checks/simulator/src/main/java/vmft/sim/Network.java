@@ -38,12 +38,11 @@ final class Network {
   }
 
   void sendHeartbeat(Role from, Heartbeat heartbeat) {
-    sendDatagram(
-        () -> {
-          if (world.faults.heartbeatsArrive()) {
-            world.host(from.other()).deposit((to, now) -> to.onHeartbeat(heartbeat, now));
-          }
-        });
+    sendDatagram(() -> {
+      if (world.faults.heartbeatsArrive()) {
+        world.host(from.other()).deposit((to, now) -> to.onHeartbeat(heartbeat, now));
+      }
+    });
   }
 
   void fromHost(Role role, byte[] frame) {

@@ -124,10 +124,8 @@ final class SimArbiter {
   /** Whether each running winner has repeated its claim where it was forgotten. */
   boolean remembers() {
     return forgotten.entrySet().stream()
-        .noneMatch(
-            it ->
-                isRunning(it.getValue().host())
-                    && it.getKey().equals(asked.get(it.getValue().host())));
+        .noneMatch(it ->
+            isRunning(it.getValue().host()) && it.getKey().equals(asked.get(it.getValue().host())));
   }
 
   private Verdict asked(SimHost host, AskArbiter question) {

@@ -58,10 +58,9 @@ final class SimClient {
     /** Returns empty for other frames, such as announcements of an address. */
     static Optional<RequestFrame> parse(byte[] frame) {
       return payload(frame, IP_PROTOCOL, BYTES)
-          .map(
-              in ->
-                  new RequestFrame(
-                      in.getInt(), in.getLong(), Command.values()[in.getInt()], in.getInt()));
+          .map(in ->
+              new RequestFrame(
+                  in.getInt(), in.getLong(), Command.values()[in.getInt()], in.getInt()));
     }
 
     @Override
@@ -84,9 +83,8 @@ final class SimClient {
 
     static Optional<ReplyFrame> parse(byte[] frame) {
       return payload(frame, UDP, BYTES)
-          .map(
-              in ->
-                  new ReplyFrame(SimGuest.Stamp.get(in), in.getInt(), in.getLong(), in.getLong()));
+          .map(in ->
+              new ReplyFrame(SimGuest.Stamp.get(in), in.getInt(), in.getLong(), in.getLong()));
     }
 
     @Override

@@ -339,11 +339,10 @@ final class SimDiskServer {
 
   /** Clients notice nothing, and writes that were not flushed may be lost. */
   void losePower() {
-    stop(
-        connection -> {
-          connection.serverVanishes();
-          vanished.add(connection);
-        });
+    stop(connection -> {
+      connection.serverVanishes();
+      vanished.add(connection);
+    });
     storage.losePower(random);
     world.checkers.disk().powerFailed();
   }

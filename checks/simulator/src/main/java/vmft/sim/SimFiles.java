@@ -219,17 +219,16 @@ public final class SimFiles implements StoreFiles {
   /** Returns a copy of these files on the disk of another host. */
   public SimFiles copy(Runnable onAccess, BooleanSupplier full) {
     SimFiles copy = new SimFiles(random.fork(), onAccess, full, bug);
-    files.forEach(
-        (name, file) -> {
-          File same = new File();
-          same.content = file.content.clone();
-          same.length = file.length;
-          same.synced = file.length;
-          same.size = file.size;
-          same.syncedSize = file.size;
-          same.attested = file.attested;
-          copy.files.put(name, same);
-        });
+    files.forEach((name, file) -> {
+      File same = new File();
+      same.content = file.content.clone();
+      same.length = file.length;
+      same.synced = file.length;
+      same.size = file.size;
+      same.syncedSize = file.size;
+      same.attested = file.attested;
+      copy.files.put(name, same);
+    });
     copy.durable = new TreeMap<>(copy.files);
     copy.damaged = damaged;
     return copy;

@@ -209,29 +209,26 @@ final class SimHost {
   }
 
   void depositChannelClosed(SimLogChannel closed, String reason) {
-    deposit(
-        (to, now) -> {
-          if (closed == channel) {
-            world.log.add(role, "sees the channel closed:", reason);
-            to.onChannelClosed(ReplicaId.NONE, reason, now);
-          }
-        });
+    deposit((to, now) -> {
+      if (closed == channel) {
+        world.log.add(role, "sees the channel closed:", reason);
+        to.onChannelClosed(ReplicaId.NONE, reason, now);
+      }
+    });
   }
 
   void depositVerdict(Verdict verdict) {
-    deposit(
-        (to, now) -> {
-          world.log.add(role, "receives the verdict:", verdict);
-          to.onVerdict(verdict, now);
-        });
+    deposit((to, now) -> {
+      world.log.add(role, "receives the verdict:", verdict);
+      to.onVerdict(verdict, now);
+    });
   }
 
   void depositDiskLost(String reason) {
-    deposit(
-        (to, now) -> {
-          world.log.add(role, "loses the disk:", reason);
-          to.onDiskLost(reason, now);
-        });
+    deposit((to, now) -> {
+      world.log.add(role, "loses the disk:", reason);
+      to.onDiskLost(reason, now);
+    });
   }
 
   void depositInput(Input input) {
@@ -240,18 +237,15 @@ final class SimHost {
 
   /** The operator hands the machine over, or turns protection off. */
   void depositPlannedChange(BiConsumer<LiveReplica, Consumer<Optional<Objection>>> change) {
-    deposit(
-        (to, now) -> {
-          if (to instanceof LiveReplica live) {
-            change.accept(
-                live,
-                objection ->
-                    world.log.add(
-                        role,
-                        "answers the operator:",
-                        objection.map(Objection::text).orElse("ok")));
-          }
-        });
+    deposit((to, now) -> {
+      if (to instanceof LiveReplica live) {
+        change.accept(
+            live,
+            objection ->
+                world.log.add(
+                    role, "answers the operator:", objection.map(Objection::text).orElse("ok")));
+      }
+    });
   }
 
   // ---- the duty cycle --------------------------------------------------------------------------

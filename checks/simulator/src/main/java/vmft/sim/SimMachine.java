@@ -374,11 +374,10 @@ public class SimMachine implements ReplayableMachine {
 
   @Override
   public void drainAnswers(Answers consumer) {
-    answers.drain(
-        (kind, at, value) -> {
-          snapshots.onAnswer(kind, at, value);
-          consumer.answered(kind, at, value);
-        });
+    answers.drain((kind, at, value) -> {
+      snapshots.onAnswer(kind, at, value);
+      consumer.answered(kind, at, value);
+    });
     answersFull = false;
   }
 

@@ -38,11 +38,10 @@ class SimPorts implements ReplicaPorts {
 
   @Override
   public void send(ReplicaId channel, Message message) {
-    host.act(
-        () -> {
-          world.checkers.messageSent(role, message);
-          host.channel().send(role, message);
-        });
+    host.act(() -> {
+      world.checkers.messageSent(role, message);
+      host.channel().send(role, message);
+    });
   }
 
   @Override
@@ -52,11 +51,10 @@ class SimPorts implements ReplicaPorts {
 
   @Override
   public void closeChannel(ReplicaId channel, String reason) {
-    host.act(
-        () -> {
-          world.checkers.channelClosed(role, reason);
-          host.channel().close(role);
-        });
+    host.act(() -> {
+      world.checkers.channelClosed(role, reason);
+      host.channel().close(role);
+    });
   }
 
   @Override
@@ -71,11 +69,10 @@ class SimPorts implements ReplicaPorts {
 
   @Override
   public void claimTerm(Action.ClaimTerm claim) {
-    host.act(
-        () -> {
-          world.log.add(role, "claims a term", claim.term());
-          world.arbiter.claim(host, arbiterServers, claim.term());
-        });
+    host.act(() -> {
+      world.log.add(role, "claims a term", claim.term());
+      world.arbiter.claim(host, arbiterServers, claim.term());
+    });
   }
 
   @Override
@@ -86,31 +83,28 @@ class SimPorts implements ReplicaPorts {
 
   @Override
   public void transmit(Output output) {
-    host.act(
-        () -> {
-          world.checkers.outputReleased(role, output);
-          if (output.kind() == OutputKind.FRAME) {
-            world.network.fromHost(role, output.data());
-          }
-        });
+    host.act(() -> {
+      world.checkers.outputReleased(role, output);
+      if (output.kind() == OutputKind.FRAME) {
+        world.network.fromHost(role, output.data());
+      }
+    });
   }
 
   @Override
   public void openDisk(Term term) {
-    host.act(
-        () -> {
-          world.log.add(role, "opens the disk:", term);
-          host.disk().open(new Holder(term, false));
-        });
+    host.act(() -> {
+      world.log.add(role, "opens the disk:", term);
+      host.disk().open(new Holder(term, false));
+    });
   }
 
   @Override
   public void submit(DiskRequest request) {
-    host.act(
-        () -> {
-          world.checkers.diskRequestSent(role, request);
-          host.disk().submit(request);
-        });
+    host.act(() -> {
+      world.checkers.diskRequestSent(role, request);
+      host.disk().submit(request);
+    });
   }
 
   @Override
@@ -141,11 +135,10 @@ class SimPorts implements ReplicaPorts {
 
   @Override
   public void announceAddress(byte[] gratuitousArp) {
-    host.act(
-        () -> {
-          world.log.add(role, "announces the machine's address", "");
-          world.network.fromHost(role, gratuitousArp);
-        });
+    host.act(() -> {
+      world.log.add(role, "announces the machine's address", "");
+      world.network.fromHost(role, gratuitousArp);
+    });
   }
 
   @Override

@@ -75,26 +75,24 @@ public final class WaiverCounts {
    */
   public synchronized List<Waiver> excessive() {
     return waivers()
-        .filter(
-            waiver -> {
-              double allowed = seeds * limit(waiver) / 100;
-              return count(waiver) > allowed + 2 * Math.sqrt(allowed) + 2;
-            })
+        .filter(waiver -> {
+          double allowed = seeds * limit(waiver) / 100;
+          return count(waiver) > allowed + 2 * Math.sqrt(allowed) + 2;
+        })
         .toList();
   }
 
   /** One line for each waiver: name, seeds, share and limit. */
   public synchronized List<String> table() {
     return waivers()
-        .map(
-            it ->
-                String.format(
-                    Locale.ROOT,
-                    "  %-17s %,9d %7.3f %%   limit %4.1f %%",
-                    it,
-                    count(it),
-                    100.0 * count(it) / seeds,
-                    limit(it)))
+        .map(it ->
+            String.format(
+                Locale.ROOT,
+                "  %-17s %,9d %7.3f %%   limit %4.1f %%",
+                it,
+                count(it),
+                100.0 * count(it) / seeds,
+                limit(it)))
         .toList();
   }
 

@@ -101,9 +101,8 @@ public final class HostileInput {
 
   /** Feeds a parser of text without line ends, as {@link #feedTo} feeds one of bytes. */
   public void feedTextTo(Consumer<String> parser) {
-    feedTo(
-        bytes ->
-            parser.accept(new String(bytes, StandardCharsets.UTF_8).replaceAll("\\p{Cntrl}", "?")));
+    feedTo(bytes ->
+        parser.accept(new String(bytes, StandardCharsets.UTF_8).replaceAll("\\p{Cntrl}", "?")));
   }
 
   private void feedAll(Parser parser) {

@@ -2,14 +2,14 @@ package vmft.check;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
-import tools.jackson.core.JacksonException;
-import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.ObjectMapper;
-import tools.jackson.databind.json.JsonMapper;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.json.JsonMapper;
 import vmft.check.Operation.Answer;
 import vmft.check.Operation.Request;
 
@@ -21,7 +21,9 @@ import vmft.check.Operation.Request;
 public final class HistoryFile {
   private static final Format FORMAT = new Format("vmft-history", 1);
   private static final ObjectMapper JSON =
-      JsonMapper.builderWithJackson2Defaults().enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES).build();
+      JsonMapper.builderWithJackson2Defaults()
+          .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+          .build();
 
   private record Format(String format, int version) {
     @Override

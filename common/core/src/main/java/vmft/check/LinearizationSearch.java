@@ -141,11 +141,10 @@ final class LinearizationSearch {
     }
     from.state
         .after(operations.get(candidate))
-        .ifPresent(
-            state -> {
-              Set<Integer> linearized = new HashSet<>(from.linearized);
-              linearized.add(candidate);
-              open.push(new Configuration(from.position, state, linearized));
-            });
+        .ifPresent(state -> {
+          Set<Integer> linearized = new HashSet<>(from.linearized);
+          linearized.add(candidate);
+          open.push(new Configuration(from.position, state, linearized));
+        });
   }
 }

@@ -6,6 +6,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
+import java.io.IOException;
+import java.util.Optional;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectMapper;
@@ -13,25 +15,25 @@ import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.util.StdConverter;
-import java.io.IOException;
-import java.util.Optional;
 import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.log.MachineIdentity;
 
-/** How vmft writes records as JSON: their components and nothing else, nulls left out. Released files and messages follow the defaults of Jackson 2. */
+/**
+ * How vmft writes records as JSON: their components and nothing else, nulls left out. Released
+ * files and messages follow the defaults of Jackson 2.
+ */
 @SuppressWarnings("UnusedVariable") // fields of mix-ins only carry annotations
 public final class Json {
   public static final ObjectMapper MAPPER =
       JsonMapper.builderWithJackson2Defaults()
-          .changeDefaultVisibility(
-              it ->
-                  it.withGetterVisibility(Visibility.NONE)
-                      .withIsGetterVisibility(Visibility.NONE)
-                      .withFieldVisibility(Visibility.ANY)
-                      .withCreatorVisibility(Visibility.ANY))
-          .changeDefaultPropertyInclusion(
-              _ -> JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
+          .changeDefaultVisibility(it ->
+              it.withGetterVisibility(Visibility.NONE)
+                  .withIsGetterVisibility(Visibility.NONE)
+                  .withFieldVisibility(Visibility.ANY)
+                  .withCreatorVisibility(Visibility.ANY))
+          .changeDefaultPropertyInclusion(_ ->
+              JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .addMixIn(MachineId.class, NameWithoutKey.class)
           .addMixIn(MachineIdentity.class, WithoutTerm.class)

@@ -62,14 +62,12 @@ public enum EntryType {
     return Stream.of(values())
         .filter(type -> type.label.equals(label))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    Stream.of(values())
-                        .map(EntryType::label)
-                        .collect(
-                            Collectors.joining(
-                                ", ", "expected one of ", ", found '" + label + "'"))));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                Stream.of(values())
+                    .map(EntryType::label)
+                    .collect(
+                        Collectors.joining(", ", "expected one of ", ", found '" + label + "'"))));
   }
 
   /** The type with this code, 0 to 15; null if there is none. */

@@ -96,11 +96,10 @@ public record MachineIdentity(
 
   private static Map<String, String> parse(Stream<String> assignments) {
     Map<String, String> values = new LinkedHashMap<>();
-    assignments.forEach(
-        assignment -> {
-          String[] pair = assignment.split("=", 2);
-          values.put(pair[0], pair.length == 2 ? pair[1] : "");
-        });
+    assignments.forEach(assignment -> {
+      String[] pair = assignment.split("=", 2);
+      values.put(pair[0], pair.length == 2 ? pair[1] : "");
+    });
     return values;
   }
 

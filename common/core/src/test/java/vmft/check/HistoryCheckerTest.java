@@ -24,12 +24,11 @@ class HistoryCheckerTest {
   void rejectsClockThatRunsBackwards() {
     script.time(0, 1, 100).time(0, 6, 80).time(5, 7, 100).time(8, 9, 99);
     assertThat(HistoryChecker.checkClock(script.history()))
-        .hasValueSatisfying(
-            finding ->
-                assertThat(finding.text().lines())
-                    .hasSize(3)
-                    .first()
-                    .isEqualTo("the clock ran backwards by 1 ns"));
+        .hasValueSatisfying(finding ->
+            assertThat(finding.text().lines())
+                .hasSize(3)
+                .first()
+                .isEqualTo("the clock ran backwards by 1 ns"));
   }
 
   @Test

@@ -185,15 +185,12 @@ class LinearizabilityCheckerTest {
     }
     assertThat(findings())
         .singleElement()
-        .satisfies(
-            finding ->
-                assertThat(finding.text().lines())
-                    .satisfiesExactly(
-                        line ->
-                            assertThat(line).startsWith("key 7: no order of these 2 operations"),
-                        line ->
-                            assertThat(line).contains("#1000  ADD 1  =>  OK 1000 (before: 999)"),
-                        line -> assertThat(line).contains("#1001  GET  =>  OK 999 (before: 999)")));
+        .satisfies(finding ->
+            assertThat(finding.text().lines())
+                .satisfiesExactly(
+                    line -> assertThat(line).startsWith("key 7: no order of these 2 operations"),
+                    line -> assertThat(line).contains("#1000  ADD 1  =>  OK 1000 (before: 999)"),
+                    line -> assertThat(line).contains("#1001  GET  =>  OK 999 (before: 999)")));
   }
 
   @Test

@@ -106,11 +106,10 @@ class LargeFrameTest {
     Arrays.setAll(frames, i -> new RandomStream(random).frame(0, 100, RandomStream.ACK, 0));
     HostileInput.from(frames)
         .refusedWith(IllegalArgumentException.class)
-        .feedTo(
-            frame -> {
-              LargeFrame.takeFrom(new ArrayDeque<>(List.of(frame, frame.clone())), ROOM);
-              new LargeFrame(frame, 48).segments().forEach(segment -> {});
-            });
+        .feedTo(frame -> {
+          LargeFrame.takeFrom(new ArrayDeque<>(List.of(frame, frame.clone())), ROOM);
+          new LargeFrame(frame, 48).segments().forEach(segment -> {});
+        });
   }
 
   private List<byte[]> segments(boolean ipv6) {

@@ -18,18 +18,17 @@ public final class AddressObserver {
   /** Takes a frame that the machine sent. */
   public void observe(byte[] bytes) {
     EthernetFrame.parse(bytes)
-        .ifPresent(
-            frame -> {
-              switch (frame.etherType()) {
-                case EthernetFrame.ARP ->
-                    ArpPacket.parse(frame.payload())
-                        .ifPresent(arp -> learn(arp.senderMac(), arp.sender()));
-                case EthernetFrame.IPV4 ->
-                    Ipv4Packet.parse(frame.payload())
-                        .ifPresent(packet -> learn(frame.source(), packet.source()));
-                default -> learn(frame.source(), Ipv4Address.ANY);
-              }
-            });
+        .ifPresent(frame -> {
+          switch (frame.etherType()) {
+            case EthernetFrame.ARP ->
+                ArpPacket.parse(frame.payload())
+                    .ifPresent(arp -> learn(arp.senderMac(), arp.sender()));
+            case EthernetFrame.IPV4 ->
+                Ipv4Packet.parse(frame.payload())
+                    .ifPresent(packet -> learn(frame.source(), packet.source()));
+            default -> learn(frame.source(), Ipv4Address.ANY);
+          }
+        });
   }
 
   /** Sets the address to announce until the machine sends a frame. */

@@ -177,13 +177,12 @@ class ConsoleSessionTest {
       case 1 ->
           session
               .nextInput()
-              .ifPresent(
-                  typed -> {
-                    queue.append(new String(typed.bytes(), US_ASCII));
-                    if (random.nextBoolean()) { // or the answer is still under way
-                      session.onAnswer(replica, new Answer(true, state(machine, queue)));
-                    }
-                  });
+              .ifPresent(typed -> {
+                queue.append(new String(typed.bytes(), US_ASCII));
+                if (random.nextBoolean()) { // or the answer is still under way
+                  session.onAnswer(replica, new Answer(true, state(machine, queue)));
+                }
+              });
       default -> session.onAnswer(replica, new Answer(true, state(machine, queue)));
     }
   }

@@ -174,20 +174,19 @@ class PacketsTest {
             echo.toFrame(CLIENT_MAC, GUEST_MAC).encode(),
             datagram.toFrame(CLIENT_MAC, GUEST_MAC).encode(),
             TermFrame.encode(new Term("m", 1)))
-        .feedTo(
-            bytes -> {
-              withValidChecksum(bytes);
-              parseAll(bytes);
-              stack.deliver(bytes);
-              observer.observe(bytes);
-              observer.announcement();
-              if (EthernetFrame.isFrame(bytes)) {
-                gateway.admits(bytes);
-                gateway.answer(bytes, 0);
-                TermFrame.decode(bytes).ifPresent(term -> core.show(1, term, 0));
-                core.forward(1, bytes, 0);
-              }
-            });
+        .feedTo(bytes -> {
+          withValidChecksum(bytes);
+          parseAll(bytes);
+          stack.deliver(bytes);
+          observer.observe(bytes);
+          observer.announcement();
+          if (EthernetFrame.isFrame(bytes)) {
+            gateway.admits(bytes);
+            gateway.answer(bytes, 0);
+            TermFrame.decode(bytes).ifPresent(term -> core.show(1, term, 0));
+            core.forward(1, bytes, 0);
+          }
+        });
   }
 
   private static void withValidChecksum(byte[] frame) {
@@ -202,15 +201,14 @@ class PacketsTest {
   /** Whether the Ethernet payload is a valid packet. */
   private static boolean parseAll(byte[] wire) {
     return EthernetFrame.parse(wire)
-        .map(
-            frame -> {
-              boolean arp = ArpPacket.parse(frame.payload()).isPresent();
-              boolean ip =
-                  Ipv4Packet.parse(frame.payload())
-                      .map(p -> UdpDatagram.parse(p).isPresent() || IcmpEcho.parse(p).isPresent())
-                      .orElse(false);
-              return arp || ip;
-            })
+        .map(frame -> {
+          boolean arp = ArpPacket.parse(frame.payload()).isPresent();
+          boolean ip =
+              Ipv4Packet.parse(frame.payload())
+                  .map(p -> UdpDatagram.parse(p).isPresent() || IcmpEcho.parse(p).isPresent())
+                  .orElse(false);
+          return arp || ip;
+        })
         .orElse(false);
   }
 

@@ -14,11 +14,10 @@ class PublicationTest {
   @Test
   void survivesHostileText() {
     HostileInput.from("8080:80", "0.0.0.0:53:53/udp")
-        .feedTextTo(
-            text -> {
-              Publication publication = Publication.parse(text);
-              assertThat(Publication.parse(publication.toString())).isEqualTo(publication);
-            });
+        .feedTextTo(text -> {
+          Publication publication = Publication.parse(text);
+          assertThat(Publication.parse(publication.toString())).isEqualTo(publication);
+        });
   }
 
   @Test

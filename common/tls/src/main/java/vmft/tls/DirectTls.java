@@ -108,12 +108,11 @@ final class DirectTls extends SslHandler {
       throws Exception {
     if (established == null && !promise.isVoid()) {
       // In a task of its own, because the handshake completes the first writes without the lock.
-      promise.addListener(
-          left -> {
-            if (left.isSuccess()) {
-              context.executor().execute(() -> established = context);
-            }
-          });
+      promise.addListener(left -> {
+        if (left.isSuccess()) {
+          context.executor().execute(() -> established = context);
+        }
+      });
     }
     super.write(context, bytes, promise);
   }

@@ -74,11 +74,10 @@ public final class Sockets {
         .channelFactory(DirectSocket.Server::new)
         .childOption(ChannelOption.TCP_NODELAY, true)
         .childHandler(
-            initializer(
-                connection -> {
-                  accept.accept(connection);
-                  newcomers.add(connection);
-                }));
+            initializer(connection -> {
+              accept.accept(connection);
+              newcomers.add(connection);
+            }));
   }
 
   /**

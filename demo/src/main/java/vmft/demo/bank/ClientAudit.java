@@ -51,15 +51,14 @@ final class ClientAudit {
   private void checkRequested(List<Request> requests) {
     Map<Key, Order> requested = new HashMap<>();
     requests.forEach(request -> requested.put(Key.of(request), request.order()));
-    made.forEach(
-        (key, transfer) -> {
-          Order order = requested.get(key);
-          if (order == null) {
-            findings.add(transfer + ": no client requested it");
-          } else if (!order.equals(new Order(transfer.from(), transfer.to(), transfer.amount()))) {
-            findings.add(transfer + ": the client requested " + order);
-          }
-        });
+    made.forEach((key, transfer) -> {
+      Order order = requested.get(key);
+      if (order == null) {
+        findings.add(transfer + ": no client requested it");
+      } else if (!order.equals(new Order(transfer.from(), transfer.to(), transfer.amount()))) {
+        findings.add(transfer + ": the client requested " + order);
+      }
+    });
   }
 
   private void checkAnswer(Request request) {

@@ -19,16 +19,16 @@ final class ByHand {
   private static final List<TerminalCommand> TERMINALS =
       Program.named(
               """
-      arbiter 1: ./vmft tas --id t1 --group ARBITER --dir DIR/t1
-      arbiter 2: ./vmft tas --id t2 --group ARBITER --dir DIR/t2
-      arbiter 3: ./vmft tas --id t3 --group ARBITER --dir DIR/t3
-      switch: ./vmft switch --listen SWITCH --capture DIR/frames
-      backup: ./vmft backup kv --listen BACKUP SERVICES --trace DIR/backup.trace
-      primary: ./vmft primary kv --backup BACKUP SERVICES --trace DIR/primary.trace
-      clients, once the machine is PROTECTED: ./vmft clients --switch SWITCH --seconds 30 \
-      --history DIR/history.jsonl
-      kill the primary while the clients work: KILL
-      """)
+              arbiter 1: ./vmft tas --id t1 --group ARBITER --dir DIR/t1
+              arbiter 2: ./vmft tas --id t2 --group ARBITER --dir DIR/t2
+              arbiter 3: ./vmft tas --id t3 --group ARBITER --dir DIR/t3
+              switch: ./vmft switch --listen SWITCH --capture DIR/frames
+              backup: ./vmft backup kv --listen BACKUP SERVICES --trace DIR/backup.trace
+              primary: ./vmft primary kv --backup BACKUP SERVICES --trace DIR/primary.trace
+              clients, once the machine is PROTECTED: ./vmft clients --switch SWITCH --seconds 30 \
+              --history DIR/history.jsonl
+              kill the primary while the clients work: KILL
+              """)
           .replace("SERVICES", "--tas ARBITER --switch SWITCH")
           .replace("ARBITER", "t1=127.0.0.1:7301,t2=127.0.0.1:7302,t3=127.0.0.1:7303")
           .replace("SWITCH", "127.0.0.1:7100")

@@ -27,10 +27,9 @@ public record FiveHosts(HostGroup hosts, Random random) {
         "the hosts did not return",
         fleet -> fleet.hosts().stream().allMatch(it -> it.votes() && it.takesReplicas()));
     return hosts
-        .awaitStatus(
-            it ->
-                it.health().toleratedFailures() == it.machine().wantedBackups()
-                    && it.machine().backups().size() == it.machine().wantedBackups())
+        .awaitStatus(it ->
+            it.health().toleratedFailures() == it.machine().wantedBackups()
+                && it.machine().backups().size() == it.machine().wantedBackups())
         .machine();
   }
 

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
@@ -14,7 +15,6 @@ import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.demo.scenario.Demo;
 import vmft.json.Json;
-import tools.jackson.databind.JsonNode;
 
 /** A demo that runs {@code examples/shop} on the hosts of a lab. */
 abstract class ShopDemo extends Demo {

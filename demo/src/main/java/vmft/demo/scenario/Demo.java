@@ -1,6 +1,5 @@
 package vmft.demo.scenario;
 
-import tools.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +9,7 @@ import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.node.ObjectNode;
 import vmft.cli.ExitStatus;
 import vmft.cli.RunFolder;
 import vmft.cli.Subcommand;

@@ -113,9 +113,8 @@ public final class Scenario {
     AnswerTimes answers = workload.answers();
     // Answers between the fault and going live do not count: the dead replica may have sent them.
     OptionalLong first = answers.since(incident.liveAtNanos()).findFirst();
-    first.ifPresent(
-        at ->
-            incident.note(incident.toMicros(at), "client", "received the survivor's first answer"));
+    first.ifPresent(at ->
+        incident.note(incident.toMicros(at), "client", "received the survivor's first answer"));
     double toFirstAnswer = first.isPresent() ? (first.getAsLong() - incident.atNanos()) / 1e6 : -1;
     // Earlier frames belong to an earlier machine with the same address.
     long pairStart = pair.backup().events().get(0).atMicros();

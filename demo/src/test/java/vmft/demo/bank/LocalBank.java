@@ -64,11 +64,10 @@ final class LocalBank implements AutoCloseable {
   int upgrades;
 
   LocalBank() {
-    network.plugIn(
-        frame -> {
-          replicas.forEach(replica -> replica.input.accept(frame));
-          return true;
-        });
+    network.plugIn(frame -> {
+      replicas.forEach(replica -> replica.input.accept(frame));
+      return true;
+    });
   }
 
   /** Makes transfers one after another, and expects an answer to each. */
@@ -178,14 +177,13 @@ final class LocalBank implements AutoCloseable {
     /** Returns whether the replica has ended. */
     boolean shutDown(Path saved) {
       return running
-          .shutDown(
-              (at, snapshot) -> {
-                try (snapshot) {
-                  return SnapshotFile.write(saved, "id", parts.own(), "" + guest, at, snapshot) > 0;
-                } catch (IOException e) {
-                  throw new AssertionError(e);
-                }
-              })
+          .shutDown((at, snapshot) -> {
+            try (snapshot) {
+              return SnapshotFile.write(saved, "id", parts.own(), "" + guest, at, snapshot) > 0;
+            } catch (IOException e) {
+              throw new AssertionError(e);
+            }
+          })
           .join();
     }
 

@@ -234,14 +234,13 @@ class VolumePairTest {
     FutureTask<Void> transfers = transferInBackground(200);
     AtomicReference<DiskRequest> chosen = new AtomicReference<>();
     AtomicInteger attempts = new AtomicInteger();
-    first.disk.hold(
-        request -> {
-          if (request.operation() != Operation.WRITE) {
-            return false;
-          }
-          chosen.compareAndSet(null, request);
-          return request.number() == chosen.get().number() && attempts.incrementAndGet() == 1;
-        });
+    first.disk.hold(request -> {
+      if (request.operation() != Operation.WRITE) {
+        return false;
+      }
+      chosen.compareAndSet(null, request);
+      return request.number() == chosen.get().number() && attempts.incrementAndGet() == 1;
+    });
     first.disk.fallSick();
     first.disk.fail();
 
@@ -254,11 +253,10 @@ class VolumePairTest {
 
   private FutureTask<Void> transferInBackground(int count) {
     FutureTask<Void> transfers =
-        new FutureTask<>(
-            () -> {
-              bank.transfer(count);
-              return null;
-            });
+        new FutureTask<>(() -> {
+          bank.transfer(count);
+          return null;
+        });
     new Thread(transfers, "client").start();
     return transfers;
   }

@@ -2,7 +2,6 @@ package vmft.demo.picture;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import tools.jackson.databind.JsonNode;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.URI;
@@ -19,6 +18,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 import vmft.json.Json;
 
 /** A headless Chromium, driven through the W3C WebDriver protocol that chromedriver speaks. */

@@ -98,10 +98,8 @@ class PictureInBrowserTest {
     PictureData.Overview overview =
         new PictureData.Overview(hosts, List.of("old"), null, Map.of("db", "amd64"));
     HttpServer server =
-        serve(
-            () ->
-                new PictureData(
-                    System.currentTimeMillis(), "vmft", List.copyOf(machines), overview));
+        serve(() ->
+            new PictureData(System.currentTimeMillis(), "vmft", List.copyOf(machines), overview));
     try {
       browser.show(1280, 900, "light");
       browser.open(URI.create("http://127.0.0.1:" + server.getAddress().getPort()));

@@ -68,10 +68,8 @@ public record RemoteDisk(Use use, long bytes, boolean writable, String identity,
     return parts.isEmpty()
         ? List.of(this)
         : IntStream.range(0, parts.size())
-            .mapToObj(
-                i ->
-                    new RemoteDisk(
-                        use, parts.get(i).bytes, parts.get(i).writable, i + "-" + identity))
+            .mapToObj(i ->
+                new RemoteDisk(use, parts.get(i).bytes, parts.get(i).writable, i + "-" + identity))
             .toList();
   }
 

@@ -136,16 +136,15 @@ public final class VirtioRemoteDisk extends VirtioBlock {
     Pending done = pending(number);
     outstanding.remove(number);
     listed = null;
-    perform(
-        () -> {
-          if (working()) {
-            if (!done.abandoned()) {
-              Optional<Outcome> outcome = ok ? goOn(done) : Optional.of(Outcome.FAILED);
-              outcome.ifPresent(known -> finish(done.request(), known));
-            }
-            serve(queue(0)); // requests may have been waiting for this one
-          }
-        });
+    perform(() -> {
+      if (working()) {
+        if (!done.abandoned()) {
+          Optional<Outcome> outcome = ok ? goOn(done) : Optional.of(Outcome.FAILED);
+          outcome.ifPresent(known -> finish(done.request(), known));
+        }
+        serve(queue(0)); // requests may have been waiting for this one
+      }
+    });
   }
 
   /** A driver that never flushes may rely on writes once they are complete (§5.2.6.2). */

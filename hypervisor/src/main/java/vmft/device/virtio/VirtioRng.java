@@ -31,19 +31,18 @@ public final class VirtioRng extends VirtioDevice {
       throw new IllegalStateException(
           "random bytes: expected 1.." + bytesWanted() + " bytes, found " + bytes.length);
     }
-    perform(
-        () -> {
-          bytesWanted = 0;
-          // Read the request again: the guest may have changed it in the meantime.
-          Optional<Chain> request = queue(0).peekWritable();
-          if (request.isPresent()) {
-            request.get().write(memory, 0, bytes);
-            queue(0).take();
-            long room = request.get().writableBytes();
-            queue(0).putUsed(request.get(), Math.min(room, bytes.length));
-            serve(queue(0));
-          }
-        });
+    perform(() -> {
+      bytesWanted = 0;
+      // Read the request again: the guest may have changed it in the meantime.
+      Optional<Chain> request = queue(0).peekWritable();
+      if (request.isPresent()) {
+        request.get().write(memory, 0, bytes);
+        queue(0).take();
+        long room = request.get().writableBytes();
+        queue(0).putUsed(request.get(), Math.min(room, bytes.length));
+        serve(queue(0));
+      }
+    });
   }
 
   @Override

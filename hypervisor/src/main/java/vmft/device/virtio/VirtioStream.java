@@ -61,23 +61,22 @@ abstract class VirtioStream extends VirtioDevice {
     if (!hasReceiveBuffer()) {
       throw new IllegalStateException("expected a receive buffer, found none");
     }
-    perform(
-        () -> {
-          List<Chain> buffers = receiveBuffers(data.length, most);
-          if (data.length > roomIn(buffers)) {
-            tooSmall.accept(roomIn(buffers));
-            return;
-          }
-          addNumber.accept(buffers.size());
-          int done = 0;
-          for (Chain buffer : buffers) {
-            int length = (int) Math.min(buffer.writableBytes(), data.length - done);
-            buffer.write(memory, 0, data, done, length);
-            queue(RECEIVE).take();
-            queue(RECEIVE).putUsed(buffer, length);
-            done += length;
-          }
-        });
+    perform(() -> {
+      List<Chain> buffers = receiveBuffers(data.length, most);
+      if (data.length > roomIn(buffers)) {
+        tooSmall.accept(roomIn(buffers));
+        return;
+      }
+      addNumber.accept(buffers.size());
+      int done = 0;
+      for (Chain buffer : buffers) {
+        int length = (int) Math.min(buffer.writableBytes(), data.length - done);
+        buffer.write(memory, 0, data, done, length);
+        queue(RECEIVE).take();
+        queue(RECEIVE).putUsed(buffer, length);
+        done += length;
+      }
+    });
   }
 
   @Override

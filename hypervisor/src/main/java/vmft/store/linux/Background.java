@@ -35,13 +35,11 @@ public final class Background {
   public static ThreadFactory threads(String name, int nicer) {
     return task ->
         Daemon.threads(name)
-            .newThread(
-                () -> {
-                  if (AVAILABLE) {
-                    var unused =
-                        setpriority(OF_THREAD, CALLER, getpriority(OF_THREAD, CALLER) + nicer);
-                  }
-                  task.run();
-                });
+            .newThread(() -> {
+              if (AVAILABLE) {
+                var unused = setpriority(OF_THREAD, CALLER, getpriority(OF_THREAD, CALLER) + nicer);
+              }
+              task.run();
+            });
   }
 }

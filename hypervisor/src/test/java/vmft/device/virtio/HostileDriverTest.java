@@ -241,20 +241,19 @@ class HostileDriverTest {
         .refusedWith(MalformedDataException.class)
         .inputs(20)
         .allocatingAtMost(32 << 20)
-        .feedTo(
-            state -> {
-              Bench bench = new Bench(kind, new Random(1));
-              try {
-                bench.device.restore(ByteBuffer.wrap(state));
-              } catch (RuntimeException e) {
-                throw new MalformedDataException("refused");
-              }
-              Random random = new Random(state.length);
-              for (int step = 0; step < STEPS; step++) {
-                bench.input.run();
-                bench.misuse(random);
-              }
-            });
+        .feedTo(state -> {
+          Bench bench = new Bench(kind, new Random(1));
+          try {
+            bench.device.restore(ByteBuffer.wrap(state));
+          } catch (RuntimeException e) {
+            throw new MalformedDataException("refused");
+          }
+          Random random = new Random(state.length);
+          for (int step = 0; step < STEPS; step++) {
+            bench.input.run();
+            bench.misuse(random);
+          }
+        });
   }
 
   private static byte[] stateOfUsedDevice(Kind kind, int seed) {

@@ -55,70 +55,66 @@ class UnusualDriverTest {
   @EnumSource(names = {"NET", "CONSOLE"})
   void outputsAreWhatDriverHasSent(Kind kind) {
     int header = kind == Kind.NET ? NET_HEADER : 0;
-    forEachSeed(
-        random -> {
-          RandomQueue queue = start(kind, 1, 0, random);
-          for (int batch = 0; batch < BATCHES; batch++) {
-            List<byte[]> expected = new ArrayList<>();
-            outputs.clear();
-            while (queue.hasRoom() && expected.size() < 8) {
-              int length =
-                  kind == Kind.NET ? length(random, 14, 65_535) : length(random, 1, 65_536);
-              byte[] bytes = bytes(random, header + length);
-              queue.offer(bytes, 0);
-              expected.add(Arrays.copyOfRange(bytes, header, bytes.length));
-            }
-            driver.kick(1);
-            assertThat(outputs).containsExactlyElementsOf(expected);
-            assertThat(queue.takeUsed()).hasSameSizeAs(expected);
-          }
-        });
+    forEachSeed(random -> {
+      RandomQueue queue = start(kind, 1, 0, random);
+      for (int batch = 0; batch < BATCHES; batch++) {
+        List<byte[]> expected = new ArrayList<>();
+        outputs.clear();
+        while (queue.hasRoom() && expected.size() < 8) {
+          int length = kind == Kind.NET ? length(random, 14, 65_535) : length(random, 1, 65_536);
+          byte[] bytes = bytes(random, header + length);
+          queue.offer(bytes, 0);
+          expected.add(Arrays.copyOfRange(bytes, header, bytes.length));
+        }
+        driver.kick(1);
+        assertThat(outputs).containsExactlyElementsOf(expected);
+        assertThat(queue.takeUsed()).hasSameSizeAs(expected);
+      }
+    });
   }
 
   @Test
   void framesArriveWholeInMergedBuffers() {
-    forEachSeed(
-        random -> {
-          RandomQueue queue = start(Kind.NET, 0, MERGEABLE_BUFFERS, random);
-          VirtioNet net = (VirtioNet) device;
-          for (int batch = 0; batch < BATCHES; batch++) {
-            int room = 0;
-            int buffers = 0;
-            for (; queue.hasRoom() && room < 60_000 && buffers < 20; buffers++) {
-              int length = length(random, NET_HEADER + 14, 5_000);
-              queue.offer(new byte[0], length);
-              room += length;
-            }
-            byte[] frame = bytes(random, room - NET_HEADER - random.nextInt(2));
-            assertThat(net.needsMoreBuffers(frame.length)).isFalse();
-            net.receive(frame, 0);
-            ByteBuffer packet =
-                ByteBuffer.wrap(written(queue.takeUsed())).order(ByteOrder.LITTLE_ENDIAN);
-            assertThat(packet.getShort(10)).isEqualTo((short) buffers);
-            assertThat(packet.position(NET_HEADER)).isEqualTo(ByteBuffer.wrap(frame));
-          }
-        });
+    forEachSeed(random -> {
+      RandomQueue queue = start(Kind.NET, 0, MERGEABLE_BUFFERS, random);
+      VirtioNet net = (VirtioNet) device;
+      for (int batch = 0; batch < BATCHES; batch++) {
+        int room = 0;
+        int buffers = 0;
+        for (; queue.hasRoom() && room < 60_000 && buffers < 20; buffers++) {
+          int length = length(random, NET_HEADER + 14, 5_000);
+          queue.offer(new byte[0], length);
+          room += length;
+        }
+        byte[] frame = bytes(random, room - NET_HEADER - random.nextInt(2));
+        assertThat(net.needsMoreBuffers(frame.length)).isFalse();
+        net.receive(frame, 0);
+        ByteBuffer packet =
+            ByteBuffer.wrap(written(queue.takeUsed())).order(ByteOrder.LITTLE_ENDIAN);
+        assertThat(packet.getShort(10)).isEqualTo((short) buffers);
+        assertThat(packet.position(NET_HEADER)).isEqualTo(ByteBuffer.wrap(frame));
+      }
+    });
   }
 
   @ParameterizedTest
   @EnumSource(names = {"CONSOLE", "RNG"})
   void inputsArriveInOrder(Kind kind) {
-    forEachSeed(
-        random -> {
-          RandomQueue queue = start(kind, 0, 0, random);
-          for (int batch = 0; batch < BATCHES; batch++) {
-            int requests = 0;
-            for (; queue.hasRoom() && requests < 8; requests++) {
-              queue.offer(new byte[0], length(random, 1, 3_000));
-            }
-            driver.kick(0);
-            ByteArrayOutputStream given = new ByteArrayOutputStream();
-            for (int i = 0; i < requests; i++) {
-              given.writeBytes(giveInput(random));
-            }
-            assertThat(written(queue.takeUsed())).isEqualTo(given.toByteArray());
-          }
-        });
+    forEachSeed(random -> {
+      RandomQueue queue = start(kind, 0, 0, random);
+      for (int batch = 0; batch < BATCHES; batch++) {
+        int requests = 0;
+        for (; queue.hasRoom() && requests < 8; requests++) {
+          queue.offer(new byte[0], length(random, 1, 3_000));
+        }
+        driver.kick(0);
+        ByteArrayOutputStream given = new ByteArrayOutputStream();
+        for (int i = 0; i < requests; i++) {
+          given.writeBytes(giveInput(random));
+        }
+        assertThat(written(queue.takeUsed())).isEqualTo(given.toByteArray());
+      }
+    });
   }
 
   /** The requests of a batch use separate parts of the disk, so their order does not matter. */
@@ -127,34 +123,33 @@ class UnusualDriverTest {
   void disksReturnWhatWasWritten(Kind kind) {
     int share = DISK_BYTES / 8;
     byte[] original = image.content();
-    forEachSeed(
-        random -> {
-          RandomQueue queue = start(kind, 0, random.nextBoolean() ? FLUSH : 0, random);
-          byte[] model = original.clone();
-          byte[] remote = original.clone();
-          List<byte[]> answers = new ArrayList<>();
-          for (int batch = 0; batch < BATCHES; batch++) {
-            int requests = 0;
-            for (; queue.hasRoom() && requests < 8; requests++) {
-              int length = SECTOR * length(random, 0, share / SECTOR);
-              int at = DISK_BYTES - (requests + 1) * share + random.nextInt(2) * (share - length);
-              boolean write = random.nextBoolean();
-              ByteBuffer request = ByteBuffer.allocate(16 + (write ? length : 0));
-              request.order(ByteOrder.LITTLE_ENDIAN).putLong(write ? 1 : 0).putLong(at / SECTOR);
-              request.put(bytes(random, request.remaining()));
-              request.get(16, model, at, write ? length : 0);
-              byte[] data = Arrays.copyOfRange(model, at, write ? at : at + length);
-              answers.add(Arrays.copyOf(data, data.length + 1)); // status OK
-              queue.offer(request.array(), data.length + 1);
-            }
-            driver.kick(0);
-            answerAll(remote, random);
-            List<Used> done = queue.takeUsed();
-            assertThat(done).hasSize(requests);
-            done.forEach(
-                used -> assertThat(written(List.of(used))).isEqualTo(answers.get(used.number())));
-          }
-        });
+    forEachSeed(random -> {
+      RandomQueue queue = start(kind, 0, random.nextBoolean() ? FLUSH : 0, random);
+      byte[] model = original.clone();
+      byte[] remote = original.clone();
+      List<byte[]> answers = new ArrayList<>();
+      for (int batch = 0; batch < BATCHES; batch++) {
+        int requests = 0;
+        for (; queue.hasRoom() && requests < 8; requests++) {
+          int length = SECTOR * length(random, 0, share / SECTOR);
+          int at = DISK_BYTES - (requests + 1) * share + random.nextInt(2) * (share - length);
+          boolean write = random.nextBoolean();
+          ByteBuffer request = ByteBuffer.allocate(16 + (write ? length : 0));
+          request.order(ByteOrder.LITTLE_ENDIAN).putLong(write ? 1 : 0).putLong(at / SECTOR);
+          request.put(bytes(random, request.remaining()));
+          request.get(16, model, at, write ? length : 0);
+          byte[] data = Arrays.copyOfRange(model, at, write ? at : at + length);
+          answers.add(Arrays.copyOf(data, data.length + 1)); // status OK
+          queue.offer(request.array(), data.length + 1);
+        }
+        driver.kick(0);
+        answerAll(remote, random);
+        List<Used> done = queue.takeUsed();
+        assertThat(done).hasSize(requests);
+        done.forEach(
+            used -> assertThat(written(List.of(used))).isEqualTo(answers.get(used.number())));
+      }
+    });
   }
 
   /** Descriptors that name each other and the rings. The device serves them or asks for a reset. */

@@ -66,16 +66,15 @@ class GuestAssemblyTest {
     byte[] tree = ByteBuffer.allocate(64).putInt(0xd00d_feed).putInt(64).putInt(20, 17).array();
     HostileInput.from(efiLinux(8192), linux(), tree)
         .refusedWith(BadImageException.class)
-        .feedTo(
-            file -> {
-              GuestAssembly assembly = new GuestAssembly(RAM);
-              boolean isTree = file.length > 0 && file[0] == tree[0];
-              assembly.kernel("k", new GuestImage.Content(isTree ? linux() : file), false);
-              if (isTree) {
-                assembly.deviceTree("t", file);
-              }
-              assembly.image();
-            });
+        .feedTo(file -> {
+          GuestAssembly assembly = new GuestAssembly(RAM);
+          boolean isTree = file.length > 0 && file[0] == tree[0];
+          assembly.kernel("k", new GuestImage.Content(isTree ? linux() : file), false);
+          if (isTree) {
+            assembly.deviceTree("t", file);
+          }
+          assembly.image();
+        });
   }
 
   @Test

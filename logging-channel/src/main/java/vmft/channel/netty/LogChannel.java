@@ -172,11 +172,10 @@ public final class LogChannel {
       return;
     }
     // Even on the network thread, queue the write: frames from other threads may be queued already.
-    execute(
-        () ->
-            connection
-                .writeAndFlush(Unpooled.wrappedBuffer(frame, written, left))
-                .addListener(done -> onWritten(left, done.isSuccess())));
+    execute(() ->
+        connection
+            .writeAndFlush(Unpooled.wrappedBuffer(frame, written, left))
+            .addListener(done -> onWritten(left, done.isSuccess())));
   }
 
   /** Whether the frame may leave on this thread: all earlier ones have left. */

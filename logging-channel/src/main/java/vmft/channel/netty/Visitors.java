@@ -53,16 +53,15 @@ final class Visitors implements AutoCloseable {
    */
   void answer(Question question, LogChannel channel, Runnable done) {
     try {
-      threads.execute(
-          () -> {
-            try {
-              if (answer(question.subject(), channel)) {
-                done.run();
-              }
-            } catch (RejectedExecutionException e) {
-              // the server has just closed
-            }
-          });
+      threads.execute(() -> {
+        try {
+          if (answer(question.subject(), channel)) {
+            done.run();
+          }
+        } catch (RejectedExecutionException e) {
+          // the server has just closed
+        }
+      });
     } catch (RejectedExecutionException e) {
       refuse(
           channel,

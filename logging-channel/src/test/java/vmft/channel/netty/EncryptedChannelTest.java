@@ -179,17 +179,16 @@ final class EncryptedChannelTest {
         ChannelClient client = new ChannelClient(own);
         Socket there = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       CompletableFuture<Void> forwarding =
-          CompletableFuture.runAsync(
-              () -> {
-                try (Socket here = wire.accept()) {
-                  var unused =
-                      CompletableFuture.runAsync(
-                          () -> forward(there, here, new ByteArrayOutputStream()));
-                  forward(here, there, sent);
-                } catch (IOException e) {
-                  throw new UncheckedIOException(e);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            try (Socket here = wire.accept()) {
+              var unused =
+                  CompletableFuture.runAsync(
+                      () -> forward(there, here, new ByteArrayOutputStream()));
+              forward(here, there, sent);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
       connect(client, answers, wire.getLocalPort());
       assertThat(received.message()).isEqualTo(HELLO);
       partners.take().close("recorded");

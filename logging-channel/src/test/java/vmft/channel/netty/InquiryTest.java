@@ -175,21 +175,20 @@ class InquiryTest {
           }
         };
     Thread visitor =
-        new Thread(
-            () -> {
-              try {
-                Inquiry.ask(
-                    replica,
-                    TlsSettings.LOCAL_ONLY,
-                    "endless",
-                    PATIENCE,
-                    PATIENCE,
-                    Long.MAX_VALUE,
-                    fullDisk);
-              } catch (IOException e) {
-                end.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            Inquiry.ask(
+                replica,
+                TlsSettings.LOCAL_ONLY,
+                "endless",
+                PATIENCE,
+                PATIENCE,
+                Long.MAX_VALUE,
+                fullDisk);
+          } catch (IOException e) {
+            end.completeExceptionally(e);
+          }
+        });
     visitor.start();
     blocked.await();
     // A pause alone could be a busy computer. The reader must wait, although the server answers.

@@ -372,19 +372,18 @@ class LogChannelTest {
     int port = server.port();
     server.close();
     Thread backup =
-        new Thread(
-            () -> {
-              try {
-                server =
-                    ChannelServer.listen(
-                        new HostAndPort("127.0.0.1", port),
-                        TlsSettings.LOCAL_ONLY,
-                        Responder.NONE,
-                        this::accept);
-              } catch (IOException e) {
-                throw new AssertionError(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            server =
+                ChannelServer.listen(
+                    new HostAndPort("127.0.0.1", port),
+                    TlsSettings.LOCAL_ONLY,
+                    Responder.NONE,
+                    this::accept);
+          } catch (IOException e) {
+            throw new AssertionError(e);
+          }
+        });
     ChannelClient client = client();
     backup.start();
     client.connect(new HostAndPort("127.0.0.1", port), TERM, SOON, primaryDeposits).send(HELLO);

@@ -43,14 +43,11 @@ record AddressOptions(
   private static <T> List<T> parse(
       String option, List<String> values, Function<String, Optional<T>> parser, String expected) {
     return values.stream()
-        .map(
-            it ->
-                parser
-                    .apply(it)
-                    .orElseThrow(
-                        () ->
-                            VmftException.badInput(
-                                "%s: expected %s, found '%s'", option, expected, it)))
+        .map(it ->
+            parser
+                .apply(it)
+                .orElseThrow(() ->
+                    VmftException.badInput("%s: expected %s, found '%s'", option, expected, it)))
         .toList();
   }
 

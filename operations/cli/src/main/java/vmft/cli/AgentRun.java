@@ -32,22 +32,21 @@ final class AgentRun {
         replica.setup(reader, () -> Ports.forService(ThisHost.address(registry.hosts())));
     Agent agent = new Agent(registry, new ProtectedRun(setup, settings), assignment);
     AtomicInteger signalled = new AtomicInteger();
-    SIGNALS.forEach(
-        (name, number) ->
-            InterruptGuard.onSignal(
-                name,
-                () -> {
-                  boolean first = signalled.compareAndSet(0, SIGNALLED + number);
-                  if (first) {
-                    setup
-                        .events()
-                        .note(
-                            "Shutting down: a replica here hands its machine over, or saves it. Ctrl-C again ends it at once.");
-                    agent.shutDown();
-                  } else if (name.equals("INT") || signalled.get() < 0) {
-                    System.exit(SIGNALLED + number);
-                  }
-                }));
+    SIGNALS.forEach((name, number) ->
+        InterruptGuard.onSignal(
+            name,
+            () -> {
+              boolean first = signalled.compareAndSet(0, SIGNALLED + number);
+              if (first) {
+                setup
+                    .events()
+                    .note(
+                        "Shutting down: a replica here hands its machine over, or saves it. Ctrl-C again ends it at once.");
+                agent.shutDown();
+              } else if (name.equals("INT") || signalled.get() < 0) {
+                System.exit(SIGNALLED + number);
+              }
+            }));
     try {
       int code =
           agent

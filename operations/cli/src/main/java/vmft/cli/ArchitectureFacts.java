@@ -47,10 +47,9 @@ record ArchitectureFacts(Optional<Processor> existing, Optional<String> obstacle
   static ArchitectureFacts ofGuest(Path place, TlsSettings tls, String name) {
     ArchitectureFacts machine = of(ListedHosts.machines(tls, note -> {}).list(), name);
     return new ArchitectureFacts(
-        machine.existing.or(
-            () ->
-                ServiceGuest.in(place)
-                    .map(it -> processor(Guests.architectureOf(GuestFolder.read(place).files())))),
+        machine.existing.or(() ->
+            ServiceGuest.in(place)
+                .map(it -> processor(Guests.architectureOf(GuestFolder.read(place).files())))),
         machine.obstacle);
   }
 

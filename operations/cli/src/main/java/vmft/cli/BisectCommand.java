@@ -91,14 +91,13 @@ final class BisectCommand extends Subcommand {
   private long readConsole(TracedMachine machine, TraceReader trace) throws IOException {
     try (OfflineReplay replay =
         new OfflineReplay(machine.start(machine.forDebugger()), trace)
-            .onOutput(
-                output -> {
-                  if (output.kind() == OutputKind.CONSOLE) {
-                    console
-                        .computeIfAbsent(output.count(), count -> new ByteArrayOutputStream())
-                        .writeBytes(output.data());
-                  }
-                })) {
+            .onOutput(output -> {
+              if (output.kind() == OutputKind.CONSOLE) {
+                console
+                    .computeIfAbsent(output.count(), count -> new ByteArrayOutputStream())
+                    .writeBytes(output.data());
+              }
+            })) {
       ReplayResult result = replay.run();
       if (!result.same()) {
         throw new VmftException(Failure.DIVERGED, file + ": " + result.difference());

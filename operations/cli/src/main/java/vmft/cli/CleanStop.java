@@ -27,27 +27,25 @@ final class CleanStop {
    */
   static void onSignals(IntConsumer stop) {
     AtomicLong signalledAt = new AtomicLong();
-    SIGNALS.forEach(
-        (name, number) ->
-            InterruptGuard.onSignal(
-                name,
-                () -> {
-                  long now = System.nanoTime();
-                  if (signalledAt.compareAndSet(0, now)) {
-                    stop.accept(number);
-                  } else if (now - signalledAt.get() > ECHO_NANOS) {
-                    System.exit(INTERRUPTED);
-                  }
-                }));
+    SIGNALS.forEach((name, number) ->
+        InterruptGuard.onSignal(
+            name,
+            () -> {
+              long now = System.nanoTime();
+              if (signalledAt.compareAndSet(0, now)) {
+                stop.accept(number);
+              } else if (now - signalledAt.get() > ECHO_NANOS) {
+                System.exit(INTERRUPTED);
+              }
+            }));
   }
 
   /** The services end before their machine. */
   static void onSignals(GuestCommand.Route route, Consumer<String> screen) {
-    onSignals(
-        signal -> {
-          screen.accept("Stopping the services. Ctrl-C again is like a power cut.");
-          Daemon.start("clean-stop", () -> insist(route));
-        });
+    onSignals(signal -> {
+      screen.accept("Stopping the services. Ctrl-C again is like a power cut.");
+      Daemon.start("clean-stop", () -> insist(route));
+    });
   }
 
   private static void insist(GuestCommand.Route route) {

@@ -25,11 +25,10 @@ final class Columns {
   public String toString() {
     String format =
         IntStream.range(0, rows.get(0).size())
-            .mapToObj(
-                column ->
-                    "%-"
-                        + rows.stream().mapToInt(it -> it.get(column).length()).max().orElseThrow()
-                        + "s")
+            .mapToObj(column ->
+                "%-"
+                    + rows.stream().mapToInt(it -> it.get(column).length()).max().orElseThrow()
+                    + "s")
             .collect(Collectors.joining("  "));
     return rows.stream()
         .map(it -> format.formatted(it.toArray()).stripTrailing())

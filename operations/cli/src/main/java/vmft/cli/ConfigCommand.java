@@ -123,11 +123,8 @@ final class ConfigCommand extends Subcommand {
   private ArchitectureFacts facts(String name) {
     ListedMachines list = ListedHosts.machines(own.machine().tls(), this::note).list();
     list.failure()
-        .ifPresent(
-            it ->
-                note(
-                    "WARNING: the hosts may lead to another architecture, but do not answer: "
-                        + it));
+        .ifPresent(it ->
+            note("WARNING: the hosts may lead to another architecture, but do not answer: " + it));
     return ArchitectureFacts.of(list, name);
   }
 
@@ -144,15 +141,14 @@ final class ConfigCommand extends Subcommand {
                 : String.join(", ", option.originalStringValues()));
       }
     }
-    settings.forEach(
-        (setting, value) -> {
-          switch (setting) {
-            case GUEST -> {}
-            case MEMORY -> shown.put(setting.option(), value + " MiB");
-            case PUBLISH -> shown.put(setting.option(), ranges(value));
-            default -> shown.put(setting.option(), value);
-          }
-        });
+    settings.forEach((setting, value) -> {
+      switch (setting) {
+        case GUEST -> {}
+        case MEMORY -> shown.put(setting.option(), value + " MiB");
+        case PUBLISH -> shown.put(setting.option(), ranges(value));
+        default -> shown.put(setting.option(), value);
+      }
+    });
     shown.forEach((option, value) -> add(option.replaceFirst("^--", ""), value));
   }
 

@@ -68,12 +68,10 @@ final class CopiesCommand extends Subcommand {
         copies.stream()
             .filter(it -> it.copy().id().equals(deleted))
             .findFirst()
-            .orElseThrow(
-                () ->
-                    VmftException.badInput(
-                        Program.named(
-                            "this host has set no copy '%s' aside; ./vmft copies lists them"),
-                        deleted));
+            .orElseThrow(() ->
+                VmftException.badInput(
+                    Program.named("this host has set no copy '%s' aside; ./vmft copies lists them"),
+                    deleted));
     MachineRecord machine = registry.readMachine(found.machine());
     if (!found.copy().isSetAside(machine)) {
       throw VmftException.badInput("%s has just begun to use '%s'", found.machine(), deleted);

@@ -78,30 +78,29 @@ final class CopyCommand extends Subcommand {
     CopiedFiles source = outward ? null : source();
     Path target = outward ? target(path) : null;
     return new ServiceAccess(remote.group(1), service, outside, tls.machines(this::note))
-        .with(
-            (route, chosen) -> {
-              try {
-                if (outward) {
-                  copyOut(route, List.of("machine", PROGRAM, "out", chosen, path), target);
-                } else {
-                  run(
-                      route,
-                      List.of("machine", PROGRAM, "in", chosen, path, nameOf(from)),
-                      out -> Transfer.pack(source, out),
-                      OutputStream.nullOutputStream());
-                }
-                return ExitStatus.OK.code();
-              } catch (IOException | InvalidPathException e) {
-                String why =
-                    e instanceof IOException problem
-                        ? FileProblem.of(problem)
-                        : "a name is not valid here; set LC_ALL=C.UTF-8";
-                throw new VmftException(
-                    Failure.FAILED,
-                    "cannot copy %s to %s: %s".formatted(from, to, Names.printable(why)),
-                    e);
-              }
-            });
+        .with((route, chosen) -> {
+          try {
+            if (outward) {
+              copyOut(route, List.of("machine", PROGRAM, "out", chosen, path), target);
+            } else {
+              run(
+                  route,
+                  List.of("machine", PROGRAM, "in", chosen, path, nameOf(from)),
+                  out -> Transfer.pack(source, out),
+                  OutputStream.nullOutputStream());
+            }
+            return ExitStatus.OK.code();
+          } catch (IOException | InvalidPathException e) {
+            String why =
+                e instanceof IOException problem
+                    ? FileProblem.of(problem)
+                    : "a name is not valid here; set LC_ALL=C.UTF-8";
+            throw new VmftException(
+                Failure.FAILED,
+                "cannot copy %s to %s: %s".formatted(from, to, Names.printable(why)),
+                e);
+          }
+        });
   }
 
   /**

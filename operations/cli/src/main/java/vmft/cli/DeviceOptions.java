@@ -262,11 +262,10 @@ final class DeviceOptions {
     RemoteDisk expected =
         offer
             .separateDisk()
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "--disk: the machine at %s has no separate disks; leave out mode=separate"
-                            .formatted(live)));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "--disk: the machine at %s has no separate disks; leave out mode=separate"
+                        .formatted(live)));
     attached = offer.copyOfDisk(live, own, tls.settings());
     return expected;
   }

@@ -52,12 +52,11 @@ final class DiskClientOptions {
 
   /** Opens a disk to write to. */
   BlockStore openTarget(String disk, List<String> contexts) {
-    return Disks.open(
-        () ->
-            NbdUri.looksLikeOne(disk)
-                ? RemoteStore.open(
-                    NbdUri.parse(disk), false, settings().withContexts(contexts), state -> {})
-                : FileStore.open(Path.of(disk), false));
+    return Disks.open(() ->
+        NbdUri.looksLikeOne(disk)
+            ? RemoteStore.open(
+                NbdUri.parse(disk), false, settings().withContexts(contexts), state -> {})
+            : FileStore.open(Path.of(disk), false));
   }
 
   /** Refuses what looks like a restore, and would only create a file with the machine's name. */
@@ -148,10 +147,9 @@ final class DiskClientOptions {
         .filter(copy -> copy.host().equals(hosts.self()))
         .map(copy -> MachineFolder.of(hosts, machine.name()).volume(blueprint, copy.id()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                VmftException.badInput(
-                    "%s does not run, so its volume is only on %s; type this command there",
-                    machine.name(), machine.hostsOfCopies(" and ")));
+        .orElseThrow(() ->
+            VmftException.badInput(
+                "%s does not run, so its volume is only on %s; type this command there",
+                machine.name(), machine.hostsOfCopies(" and ")));
   }
 }

@@ -103,24 +103,21 @@ record DiskGuest(Path image, Path loader, LoaderReport found) {
             : command.isGiven("--publish") ? List.of(GatewayPort.GUEST.toString()) : List.of();
     found
         .first("address")
-        .filter(
-            own ->
-                !reachable.isEmpty()
-                    && reachable.stream().noneMatch(it -> (it + "/").startsWith(own + "/")))
-        .ifPresent(
-            own ->
-                command.note(
-                    Program.named(
-                            "WARNING: clients cannot reach %s. Use --address %1$s on a list of hosts, or let the system use DHCP; ./vmft console gives a login")
-                        .formatted(own)));
+        .filter(own ->
+            !reachable.isEmpty()
+                && reachable.stream().noneMatch(it -> (it + "/").startsWith(own + "/")))
+        .ifPresent(own ->
+            command.note(
+                Program.named(
+                        "WARNING: clients cannot reach %s. Use --address %1$s on a list of hosts, or let the system use DHCP; ./vmft console gives a login")
+                    .formatted(own)));
     if (found.card().isEmpty()) {
       found
           .first("card")
-          .ifPresent(
-              it ->
-                  command.note(
-                      "WARNING: the settings of %s name the network card %s, which vmft cannot give it; change them to %s"
-                          .formatted(file, it, card.text())));
+          .ifPresent(it ->
+              command.note(
+                  "WARNING: the settings of %s name the network card %s, which vmft cannot give it; change them to %s"
+                      .formatted(file, it, card.text())));
     }
   }
 }

@@ -134,12 +134,11 @@ final class DiskVerifyCommand extends Subcommand {
 
   private String summary(String host, Scrubbed files, Optional<Scrubbed> volume) {
     List<String> parts = new ArrayList<>();
-    volume.ifPresent(
-        it ->
-            parts.add(
-                it.regions() == 0
-                    ? "the volume is NOT CHECKED, because its image is new or was changed by hand; its next start takes it as it is"
-                    : "the volume " + state(it.damaged(), "block")));
+    volume.ifPresent(it ->
+        parts.add(
+            it.regions() == 0
+                ? "the volume is NOT CHECKED, because its image is new or was changed by hand; its next start takes it as it is"
+                : "the volume " + state(it.damaged(), "block")));
     boolean saved = machine.state() == MachineState.SAVED;
     parts.add((saved ? "the saved machine " : "the guest ") + state(files.damaged(), "file"));
     return "%s: %s.".formatted(host, String.join("; ", parts));
@@ -156,10 +155,8 @@ final class DiskVerifyCommand extends Subcommand {
     VolumeQuestion.Asker asker =
         replica
             .filter(it -> machine.hasReplica() && !hostsAreDown)
-            .map(
-                it ->
-                    Orders.aboutVolume(
-                        it, neighbours.tls(), neighbours.hosts().machine(name), STEP))
+            .map(it ->
+                Orders.aboutVolume(it, neighbours.tls(), neighbours.hosts().machine(name), STEP))
             .orElse(it -> askHost(host, it));
     try (DiskProgress progress = DiskProgress.on(err())) {
       Scrubbed all = new Scrubbed(0, 1, 0);

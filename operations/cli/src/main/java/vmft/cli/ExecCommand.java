@@ -86,16 +86,15 @@ final class ExecCommand extends Subcommand {
       throw VmftException.badInput("--machine cannot be combined with --service or --user");
     }
     return new ServiceAccess(name, service, outside, tls.machines(this::note))
-        .with(
-            (route, chosen) -> {
-              List<String> words =
-                  new ArrayList<>(
-                      outside
-                          ? List.of("machine")
-                          : List.of("exec", chosen, Objects.toString(user, "")));
-              words.addAll(command);
-              return runner.run(route, words);
-            });
+        .with((route, chosen) -> {
+          List<String> words =
+              new ArrayList<>(
+                  outside
+                      ? List.of("machine")
+                      : List.of("exec", chosen, Objects.toString(user, "")));
+          words.addAll(command);
+          return runner.run(route, words);
+        });
   }
 
   static int run(String name, GuestCommand.Route route, List<String> words)

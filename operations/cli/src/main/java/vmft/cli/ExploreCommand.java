@@ -182,9 +182,8 @@ final class ExploreCommand extends Subcommand {
       List<byte[]> others =
           PcapFile.read(Files.readAllBytes(frames)).stream()
               .map(PcapFile.CapturedFrame::frame)
-              .filter(
-                  frame ->
-                      EthernetFrame.isFrame(frame) && !EthernetFrame.sourceOf(frame).equals(guest))
+              .filter(frame ->
+                  EthernetFrame.isFrame(frame) && !EthernetFrame.sourceOf(frame).equals(guest))
               .toList();
       if (others.isEmpty()) {
         throw new IllegalArgumentException("expected frames of other hosts, found none");

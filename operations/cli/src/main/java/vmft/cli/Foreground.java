@@ -258,11 +258,10 @@ final class Foreground {
   private void reportTakeover(Checkup now) {
     now.holder()
         .filter(it -> it.process() != reportedHeir && it.takeover() != null)
-        .ifPresent(
-            heir -> {
-              reportedHeir = heir.process();
-              takeoverSentence(heir.process(), heir.takeover()).ifPresent(this::print);
-            });
+        .ifPresent(heir -> {
+          reportedHeir = heir.process();
+          takeoverSentence(heir.process(), heir.takeover()).ifPresent(this::print);
+        });
   }
 
   /**

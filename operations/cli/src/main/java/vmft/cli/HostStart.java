@@ -135,10 +135,9 @@ interface HostStart {
           new String(Files.readAllBytes(Path.of(log())), UTF_8)
               .lines()
               .reduce((earlier, later) -> later)
-              .map(
-                  last ->
-                      "the service has ended; %s says: %s"
-                          .formatted(log(), last.replaceFirst("^vmft: ", "")))
+              .map(last ->
+                  "the service has ended; %s says: %s"
+                      .formatted(log(), last.replaceFirst("^vmft: ", "")))
               .orElse("the service has ended without a message; check free memory and disk space"));
     }
 

@@ -239,11 +239,10 @@ abstract class LifecycleCommand extends Subcommand {
     String change(Registry registry, String machine, Consumer<String> notes)
         throws IOException, InterruptedException {
       new Operator(registry, machine, notes)
-          .change(
-              seen -> {
-                detached = seen.description().detached();
-                return Change.start(seen.machine(), seen.holder().isPresent());
-              });
+          .change(seen -> {
+            detached = seen.description().detached();
+            return Change.start(seen.machine(), seen.holder().isPresent());
+          });
       return detached
           ? UpCommand.awaitProtection(registry, machine, false, notes)
           : Program.named(

@@ -97,22 +97,21 @@ public final class OptionGroups implements IHelpSectionRenderer {
     StringBuilder text = new StringBuilder();
     List<String> further = new ArrayList<>();
     of(help.commandSpec())
-        .forEach(
-            (subject, options) -> {
-              Help.Layout layout = help.createDefaultLayout();
-              for (OptionSpec option : options) {
-                if (explainsAll) {
-                  layout.addOption(option, help.parameterLabelRenderer());
-                } else if (isUsual(option.longestName(), help.commandSpec())) {
-                  layout.addOption(shortened(option), help.parameterLabelRenderer());
-                } else if (!option.usageHelp() && !option.versionHelp()) {
-                  further.add(option.longestName());
-                }
-              }
-              if (layout.textTable().rowCount() > 0) {
-                text.append("%n%s:%n%s".formatted(subject, layout));
-              }
-            });
+        .forEach((subject, options) -> {
+          Help.Layout layout = help.createDefaultLayout();
+          for (OptionSpec option : options) {
+            if (explainsAll) {
+              layout.addOption(option, help.parameterLabelRenderer());
+            } else if (isUsual(option.longestName(), help.commandSpec())) {
+              layout.addOption(shortened(option), help.parameterLabelRenderer());
+            } else if (!option.usageHelp() && !option.versionHelp()) {
+              further.add(option.longestName());
+            }
+          }
+          if (layout.textTable().rowCount() > 0) {
+            text.append("%n%s:%n%s".formatted(subject, layout));
+          }
+        });
     if (!further.isEmpty()) {
       text.append(
               Program.named("%n'./vmft help --all %s' has the details, and explains these, too:%n")

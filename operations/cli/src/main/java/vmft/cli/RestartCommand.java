@@ -128,21 +128,20 @@ final class RestartCommand extends Subcommand {
     List<String> request = service == null ? List.of("restart") : List.of("restart", service);
     var unused =
         new ServiceAccess(machine.id(), null, true, machines)
-            .with(
-                (route, none) -> {
-                  try {
-                    if (GuestCommand.output(route, request).startsWith("taken")) {
-                      return ExitStatus.OK.code();
-                    }
-                  } catch (IOException e) {
-                    throw new VmftException(
-                        Failure.UNREACHABLE, name + ": " + e.getMessage() + hardWay, e);
-                  }
-                  throw new VmftException(
-                      Failure.FAILED,
-                      Program.named(
-                              "%s has a guest of release 1.2 or earlier, which cannot restart services; repeat its ./vmft up, or use ./vmft stop and start")
-                          .formatted(name));
-                });
+            .with((route, none) -> {
+              try {
+                if (GuestCommand.output(route, request).startsWith("taken")) {
+                  return ExitStatus.OK.code();
+                }
+              } catch (IOException e) {
+                throw new VmftException(
+                    Failure.UNREACHABLE, name + ": " + e.getMessage() + hardWay, e);
+              }
+              throw new VmftException(
+                  Failure.FAILED,
+                  Program.named(
+                          "%s has a guest of release 1.2 or earlier, which cannot restart services; repeat its ./vmft up, or use ./vmft stop and start")
+                      .formatted(name));
+            });
   }
 }

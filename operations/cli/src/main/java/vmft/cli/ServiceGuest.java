@@ -41,19 +41,16 @@ record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<St
     }
     try {
       return GuestFolder.property(folder, "service.images")
-          .map(
-              images ->
-                  new ServiceGuest(
-                      images,
-                      GuestFolder.property(folder, "service.routed")
-                          .filter("true"::equals)
-                          .isPresent(),
-                      GuestFolder.property(folder, "service.volume")
-                          .map(VolumeSetting::parse)
-                          .orElse(USUAL_VOLUME),
-                      GuestFolder.property(folder, "service.publish")
-                          .map(it -> List.of(it.split(" ")))
-                          .orElse(List.of())));
+          .map(images ->
+              new ServiceGuest(
+                  images,
+                  GuestFolder.property(folder, "service.routed").filter("true"::equals).isPresent(),
+                  GuestFolder.property(folder, "service.volume")
+                      .map(VolumeSetting::parse)
+                      .orElse(USUAL_VOLUME),
+                  GuestFolder.property(folder, "service.publish")
+                      .map(it -> List.of(it.split(" ")))
+                      .orElse(List.of())));
     } catch (IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, folder + ": " + e.getMessage(), e);
     }
@@ -105,11 +102,10 @@ record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<St
     ports.stream()
         .filter(it -> routed && it.matches("(?!0\\.0\\.0\\.0).*:.*:.*"))
         .findFirst()
-        .ifPresent(
-            port -> {
-              throw VmftException.badInput(
-                  "the port %s would be open to the whole network of the machine; leave out its address, or --address, --bridge and --switch",
-                  port);
-            });
+        .ifPresent(port -> {
+          throw VmftException.badInput(
+              "the port %s would be open to the whole network of the machine; leave out its address, or --address, --bridge and --switch",
+              port);
+        });
   }
 }

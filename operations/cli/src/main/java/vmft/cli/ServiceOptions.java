@@ -192,10 +192,9 @@ final class ServiceOptions {
       return command().isEmpty()
           && own.size() == 1
           && typed.stream()
-              .noneMatch(
-                  it ->
-                      MachineOptions.isSetting(it)
-                          || it.longestName().matches("--publish|--address|--volume"));
+              .noneMatch(it ->
+                  MachineOptions.isSetting(it)
+                      || it.longestName().matches("--publish|--address|--volume"));
     }
     return command().isEmpty() && AMENDABLE.containsAll(own);
   }
@@ -253,11 +252,10 @@ final class ServiceOptions {
     spec.commandLine().getParseResult().matchedOptions().stream()
         .filter(MachineOptions::isFile)
         .findFirst()
-        .ifPresent(
-            it ->
-                refuse(
-                    it.longestName()
-                        + " cannot be combined with a service, which brings its own Linux"));
+        .ifPresent(it ->
+            refuse(
+                it.longestName()
+                    + " cannot be combined with a service, which brings its own Linux"));
     if (name == null || !name.matches("\\w[\\w.-]{0,62}")) {
       refuse(
           "expected a name of up to 63 letters, digits and _.- first, as in %s shop --container IMAGE"

@@ -128,12 +128,11 @@ final class ServiceUpdate {
           .flatMap(Recipe::parse)
           .map(it -> String.join(", ", it.missingIn(draft.application().service(Application.ONLY))))
           .filter(it -> !it.isEmpty())
-          .ifPresent(
-              it ->
-                  up.notes()
-                      .accept(
-                          "WARNING: these options describe the whole service, so %s loses %s."
-                              .formatted(name, Names.printable(it))));
+          .ifPresent(it ->
+              up.notes()
+                  .accept(
+                      "WARNING: these options describe the whole service, so %s loses %s."
+                          .formatted(name, Names.printable(it))));
     }
   }
 
@@ -201,14 +200,13 @@ final class ServiceUpdate {
     up.notes()
         .accept("Updating %s with %,d kB of new files: %s.".formatted(name, bytes / 1000, changes));
     byte[] tar = version.tar();
-    withGuest(
-        () -> {
-          services.guest().expect(version.parts());
-          for (Map.Entry<String, Path> part : missing.entrySet()) {
-            services.guest().sendPart(part.getKey(), part.getValue());
-          }
-          services.begin(Optional.of(tar), next);
-        });
+    withGuest(() -> {
+      services.guest().expect(version.parts());
+      for (Map.Entry<String, Path> part : missing.entrySet()) {
+        services.guest().sendPart(part.getKey(), part.getValue());
+      }
+      services.begin(Optional.of(tar), next);
+    });
     return Result.UPDATED;
   }
 
@@ -229,12 +227,11 @@ final class ServiceUpdate {
       up.notes().accept("WARNING: the volume of %s has no room for a new runtime.".formatted(name));
       return;
     }
-    withGuest(
-        () -> {
-          services.guest().expect(List.of(key));
-          services.guest().sendPart(key, part);
-          services.guest().sendRuntime(key, runtime.get().digest(), runtime.get().initramfs());
-        });
+    withGuest(() -> {
+      services.guest().expect(List.of(key));
+      services.guest().sendPart(key, part);
+      services.guest().sendRuntime(key, runtime.get().digest(), runtime.get().initramfs());
+    });
   }
 
   private static long withReserve(RunningServices services, long bytes) {
@@ -276,34 +273,30 @@ final class ServiceUpdate {
    * @param known reasons; the options may add more
    */
   private Result showBoot(List<String> known) throws InterruptedException {
-    withGuest(
-        () -> {
-          Optional<MachineRecord> machine =
-              registry.isEmpty() ? Optional.empty() : Optional.of(registry.get().readMachine(name));
-          if (machine
-              .filter(MachineRecord::hasReplica)
-              .flatMap(MachineRecord::blueprint)
-              .isEmpty()) {
-            up.command().println(name + " does not run, so it would start.");
-            return;
-          }
-          String reasons =
-              known.isEmpty()
-                  ? up
-                      .order(local)
-                      .request()
-                      .differences(machine.get().blueprint().orElseThrow())
-                      .stream()
-                      .map(Setting::option)
-                      .collect(Collectors.joining(", "))
-                  : String.join(", ", known);
-          up.command()
-              .println(
-                  reasons.isEmpty()
-                      ? name + " would stay as it is."
-                      : "%s would have to boot again to change %s. Its connections would close."
-                          .formatted(name, reasons));
-        });
+    withGuest(() -> {
+      Optional<MachineRecord> machine =
+          registry.isEmpty() ? Optional.empty() : Optional.of(registry.get().readMachine(name));
+      if (machine.filter(MachineRecord::hasReplica).flatMap(MachineRecord::blueprint).isEmpty()) {
+        up.command().println(name + " does not run, so it would start.");
+        return;
+      }
+      String reasons =
+          known.isEmpty()
+              ? up
+                  .order(local)
+                  .request()
+                  .differences(machine.get().blueprint().orElseThrow())
+                  .stream()
+                  .map(Setting::option)
+                  .collect(Collectors.joining(", "))
+              : String.join(", ", known);
+      up.command()
+          .println(
+              reasons.isEmpty()
+                  ? name + " would stay as it is."
+                  : "%s would have to boot again to change %s. Its connections would close."
+                      .formatted(name, reasons));
+    });
     return Result.SHOWN;
   }
 

@@ -1,7 +1,5 @@
 package vmft.cli;
 
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,6 +15,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 import vmft.control.ControlSocket;
 import vmft.control.GuestDeath;
 import vmft.control.MachineReport;
@@ -239,12 +239,11 @@ final class StatusCommand extends Subcommand {
             .or(() -> checkup.machine().blueprint().flatMap(it -> it.get(Setting.SERVICES)));
     images.stream()
         .flatMap(it -> Stream.of(it.split(" ")))
-        .forEach(
-            it ->
-                println(
-                    "  image of "
-                        + it.replaceFirst("^" + ServicesReport.ONLY + "=", "its service=")
-                            .replaceFirst("=", ": ")));
+        .forEach(it ->
+            println(
+                "  image of "
+                    + it.replaceFirst("^" + ServicesReport.ONLY + "=", "its service=")
+                        .replaceFirst("=", ": ")));
     if (images.isPresent() && checkup.holder().filter(it -> it.services() == null).isPresent()) {
       println("  the state of its services is UNKNOWN: its guest has not reported yet");
     }
@@ -282,13 +281,12 @@ final class StatusCommand extends Subcommand {
   private void print(MachineReport machine) {
     machine
         .pause()
-        .ifPresent(
-            line -> {
-              println(line);
-              printf(
-                  Program.named("  To continue without the backup: ./vmft unprotect %s%n"),
-                  machine.name());
-            });
+        .ifPresent(line -> {
+          println(line);
+          printf(
+              Program.named("  To continue without the backup: ./vmft unprotect %s%n"),
+              machine.name());
+        });
     println(outage(machine.first()) + machine.protection());
     machine.first().howToProtect().forEach(line -> println("  " + line));
   }
@@ -309,11 +307,10 @@ final class StatusCommand extends Subcommand {
       }
       replica.status().roster().backups().stream()
           .filter(it -> it.pace() == Roster.Pace.SLOW && !it.host().isEmpty())
-          .forEach(
-              it ->
-                  printf(
-                      "    WARNING: the backup on %s holds clients up; look at the load, disk and link of that host%n",
-                      it.host()));
+          .forEach(it ->
+              printf(
+                  "    WARNING: the backup on %s holds clients up; look at the load, disk and link of that host%n",
+                  it.host()));
     }
     if (first.status().isProtected()) {
       printf("  term %d%s%n", first.status().term(), logRate(first));

@@ -71,10 +71,8 @@ final class TraceReport {
       throws IOException {
     List<LogShare> log =
         statistics.perType().entrySet().stream()
-            .map(
-                it ->
-                    new LogShare(
-                        it.getKey().label(), it.getValue().entries(), it.getValue().bytes()))
+            .map(it ->
+                new LogShare(it.getKey().label(), it.getValue().entries(), it.getValue().bytes()))
             .toList();
     return new Machine(
         trace.header().identity().machine().name(),

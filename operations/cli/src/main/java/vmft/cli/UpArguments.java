@@ -169,11 +169,10 @@ record UpArguments(
           .map(ReplicaReport::services)
           .map(ServicesReport::version)
           .filter(it -> it.number() > 0)
-          .ifPresent(
-              it ->
-                  progress.accept(
-                      "WARNING: %s keeps the services of its update %d. To replace them, repeat this command with all their options"
-                          .formatted(name(), it.number())));
+          .ifPresent(it ->
+              progress.accept(
+                  "WARNING: %s keeps the services of its update %d. To replace them, repeat this command with all their options"
+                      .formatted(name(), it.number())));
     }
     return protection;
   }

@@ -77,9 +77,8 @@ final class UpCommand extends Subcommand {
     String name = up.name();
     ServiceUpdate.Result update =
         new ServiceUpdate(up, Optional.of(registry), false)
-            .run(
-                () ->
-                    ArchitectureFacts.of(ListedHosts.with(own.machine().tls(), this::read), name));
+            .run(() ->
+                ArchitectureFacts.of(ListedHosts.with(own.machine().tls(), this::read), name));
     if (update == ServiceUpdate.Result.SHOWN) {
       return ExitStatus.OK.code();
     } else if (update == ServiceUpdate.Result.UPDATED

@@ -333,13 +333,12 @@ final class UpOptions {
       machine.requireUnderstood(own.has(/* ipv6= */ true) ? "address6" : "address");
     }
     settings.put(Setting.GUEST, machine.image().sha256());
-    services.ifPresent(
-        it -> {
-          settings.put(Setting.SERVICES, it.images());
-          if (!settings.containsKey(Setting.DISK)) {
-            settings.putIfAbsent(Setting.VOLUME, leftVolume.orElse(it.volume()).toString());
-          }
-        });
+    services.ifPresent(it -> {
+      settings.put(Setting.SERVICES, it.images());
+      if (!settings.containsKey(Setting.DISK)) {
+        settings.putIfAbsent(Setting.VOLUME, leftVolume.orElse(it.volume()).toString());
+      }
+    });
     if (name != null
         || isGiven.test("--arch")
         || !machine.namesOnlyItsGuest()

@@ -2,7 +2,6 @@ package vmft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -15,6 +14,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 import vmft.core.Term;
 import vmft.inspect.Recordings;
 import vmft.json.Json;
@@ -202,11 +202,10 @@ class InspectCommandsTest {
   @Test
   void reportsDamagedFile() throws IOException {
     Path damaged =
-        changed(
-            bytes -> {
-              bytes[indexOfFirstBlock(bytes) + 60] ^= 8;
-              return bytes;
-            });
+        changed(bytes -> {
+          bytes[indexOfFirstBlock(bytes) + 60] ^= 8;
+          return bytes;
+        });
     for (String command : List.of("dump", "stats", "report")) {
       assertThat(vmft("trace", command, damaged.toString())).isEqualTo(ExitStatus.USAGE.code());
       assertThat(err.toString()).contains("damaged at byte").hasLineCount(1);

@@ -159,17 +159,16 @@ class JoinedMachineTest {
         await(() -> live.status().isProtected() && backup.status().isProtected());
         debugger.serve(live, machine, Engine.of(identity(loaded, machine).engine()), entries -> {});
         CompletableFuture<String> gdb =
-            CompletableFuture.supplyAsync(
-                () ->
-                    Gdb.run(
-                        image,
-                        debugger.port(),
-                        List.of(
-                            "break uart_put",
-                            "continue",
-                            "backtrace",
-                            "set var $a0 = 1234",
-                            "detach")));
+            CompletableFuture.supplyAsync(() ->
+                Gdb.run(
+                    image,
+                    debugger.port(),
+                    List.of(
+                        "break uart_put",
+                        "continue",
+                        "backtrace",
+                        "set var $a0 = 1234",
+                        "detach")));
         await(debugger::looks);
         type(live, "looked at\n");
         await(() -> liveConsole.text().contains("1: looked at"));
@@ -418,12 +417,11 @@ class JoinedMachineTest {
 
   private static void keepBusy(RunningReplica replica, AtomicBoolean flood) {
     var unused =
-        replica.change(
-            (live, answer) -> {
-              if (flood.get()) {
-                keepBusy(replica, flood);
-              }
-            });
+        replica.change((live, answer) -> {
+          if (flood.get()) {
+            keepBusy(replica, flood);
+          }
+        });
   }
 
   private RunningReplica start(Machine machine) {

@@ -45,15 +45,14 @@ class MachineDebuggerTest {
     Path trace = folder.resolve("trace");
     int port = FreePorts.next();
     CompletableFuture<Integer> machine =
-        CompletableFuture.supplyAsync(
-            () ->
-                vmft(
-                    "run",
-                    "" + image,
-                    "--gdb=" + port,
-                    "--stopped",
-                    "--console=" + console(),
-                    "--trace=" + trace));
+        CompletableFuture.supplyAsync(() ->
+            vmft(
+                "run",
+                "" + image,
+                "--gdb=" + port,
+                "--stopped",
+                "--console=" + console(),
+                "--trace=" + trace));
 
     String output = Gdb.run(image, port, List.of(commands));
 
@@ -142,15 +141,14 @@ class MachineDebuggerTest {
     assertThat(vmft("run", "" + image, "--trace=" + trace, "--console=/dev/null")).isZero();
     int port = FreePorts.next();
     CompletableFuture<Integer> machine =
-        CompletableFuture.supplyAsync(
-            () ->
-                vmft(
-                    "run",
-                    "--from=" + trace,
-                    "--at=100",
-                    "--gdb=" + port,
-                    "--stopped",
-                    "--console=" + console()));
+        CompletableFuture.supplyAsync(() ->
+            vmft(
+                "run",
+                "--from=" + trace,
+                "--at=100",
+                "--gdb=" + port,
+                "--stopped",
+                "--console=" + console()));
 
     Gdb.run(image, port, List.of("break power_off", "continue", "disconnect"));
     String output =

@@ -89,12 +89,11 @@ class QemuCommandTest {
                 "-drive file=a,if=none,id=a -drive file=b,if=none,id=b,readonly=on -device virtio-blk-device,drive=a,bus=virtio-mmio-bus.2 -device virtio-blk-device,drive=b,bus=virtio-mmio-bus.0"))
         .containsSubsequence(
             "--disk=b,mode=ro", "--add-disk=a,mode=rw", "--virtio=legacy,disk,none,disk");
-    assertThatThrownBy(
-            () ->
-                translate(
-                    IntStream.range(0, 9)
-                        .mapToObj(i -> "-drive file=" + i)
-                        .collect(Collectors.joining(" "))))
+    assertThatThrownBy(() ->
+            translate(
+                IntStream.range(0, 9)
+                    .mapToObj(i -> "-drive file=" + i)
+                    .collect(Collectors.joining(" "))))
         .hasMessageContaining("only 8 virtio slots");
   }
 
@@ -304,10 +303,9 @@ class QemuCommandTest {
             + " -device virtio-blk-device,drive=disk0 -netdev user,hostfwd=tcp::2222-:22,id=net1"
             + " -device virtio-net-device,netdev=net1 -device virtio-rng-device";
 
-    assertThatThrownBy(
-            () ->
-                onAmd64(
-                    "-kernel bzImage -append root=/dev/sda -hda root.img -net nic,model=e1000 -net user,hostfwd=tcp::2222-:22 -device virtio-rng-pci"))
+    assertThatThrownBy(() ->
+            onAmd64(
+                "-kernel bzImage -append root=/dev/sda -hda root.img -net nic,model=e1000 -net user,hostfwd=tcp::2222-:22 -device virtio-rng-pci"))
         .hasMessageEndingWith(": " + nearest);
     assertThat(onAmd64(nearest + " -cpu kvm64,+smep,+smap"))
         .contains("--disk=root.img,mode=rw", "--publish=0.0.0.0:2222:22");

@@ -65,16 +65,15 @@ class SavedMachineTest {
       printed.get(30, TimeUnit.SECONDS);
       CompletableFuture<Long> size = new CompletableFuture<>();
       var unused =
-          replica.suspend(
-              (at, snapshot) -> {
-                try (snapshot) {
-                  size.complete(
-                      SnapshotFile.write(file, "id", identity, image.toString(), at, snapshot));
-                } catch (Exception e) {
-                  size.completeExceptionally(e);
-                }
-                return true;
-              });
+          replica.suspend((at, snapshot) -> {
+            try (snapshot) {
+              size.complete(
+                  SnapshotFile.write(file, "id", identity, image.toString(), at, snapshot));
+            } catch (Exception e) {
+              size.completeExceptionally(e);
+            }
+            return true;
+          });
       assertThat(size.get(30, TimeUnit.SECONDS)).isEqualTo(Files.size(file));
       replica.awaitEnd();
       assertThat(machine.poweredOff()).isFalse();

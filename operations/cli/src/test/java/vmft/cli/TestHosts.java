@@ -95,12 +95,11 @@ final class TestHosts implements AutoCloseable {
 
   /** Ends one command as if its process had been stopped. */
   void stop(CompletableFuture<Integer> command) {
-    commands.forEach(
-        (thread, end) -> {
-          if (end == command) {
-            thread.interrupt();
-          }
-        });
+    commands.forEach((thread, end) -> {
+      if (end == command) {
+        thread.interrupt();
+      }
+    });
     await(command::isDone);
   }
 

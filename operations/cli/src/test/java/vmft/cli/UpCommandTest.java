@@ -127,14 +127,13 @@ final class UpCommandTest {
 
   /** Waits for one live replica and one backup, and checks that there are never two live ones. */
   private static void awaitProtection(String machine) {
-    TestHosts.await(
-        () -> {
-          List<ReplicaReport> replicas = replicasOf(machine);
-          assertThat(replicas.stream().filter(it -> it.status().state().isLive()).count())
-              .isLessThan(2);
-          return replicas.size() == 2
-              && replicas.stream().allMatch(replica -> replica.status().isProtected());
-        });
+    TestHosts.await(() -> {
+      List<ReplicaReport> replicas = replicasOf(machine);
+      assertThat(replicas.stream().filter(it -> it.status().state().isLive()).count())
+          .isLessThan(2);
+      return replicas.size() == 2
+          && replicas.stream().allMatch(replica -> replica.status().isProtected());
+    });
   }
 
   private static List<ReplicaReport> replicasOf(String machine) {

@@ -48,16 +48,15 @@ class RandomChangesTest {
     String trace = folder.resolve("trace").toString();
     int port = FreePorts.next();
     CompletableFuture<Integer> machine =
-        CompletableFuture.supplyAsync(
-            () ->
-                vmft(
-                    "run",
-                    "" + TestGuests.path(guest),
-                    "--smp=" + harts,
-                    "--gdb=" + port,
-                    "--stopped",
-                    "--trace=" + trace,
-                    "--console=" + folder.resolve("console")));
+        CompletableFuture.supplyAsync(() ->
+            vmft(
+                "run",
+                "" + TestGuests.path(guest),
+                "--smp=" + harts,
+                "--gdb=" + port,
+                "--stopped",
+                "--trace=" + trace,
+                "--console=" + folder.resolve("console")));
 
     try (Socket socket = connect(port, machine)) {
       gdb = new GdbPackets(socket.getInputStream(), socket.getOutputStream());

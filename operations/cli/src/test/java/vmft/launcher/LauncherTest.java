@@ -121,11 +121,10 @@ class LauncherTest {
     assertThat(result.err()).contains("RISC-V cross compiler", "built");
     assertThat(result.exit()).isZero();
     assertThat(machine.callsOf("apt-get"))
-        .anySatisfy(
-            call ->
-                assertThat(call)
-                    .contains("install -y", "gcc-riscv64-unknown-elf", " gcc")
-                    .doesNotContain("jdk", " make "));
+        .anySatisfy(call ->
+            assertThat(call)
+                .contains("install -y", "gcc-riscv64-unknown-elf", " gcc")
+                .doesNotContain("jdk", " make "));
   }
 
   @Test

@@ -215,12 +215,11 @@ class LinuxImageTest {
     assertThat(machine.callsOf("apt-get"))
         .filteredOn(call -> !call.contains("indextargets"))
         .isNotEmpty()
-        .allSatisfy(
-            call ->
-                assertThat(call)
-                    .contains("APT::Architecture=riscv64")
-                    .contains("Dir::Etc::SourceParts=/dev/null")
-                    .contains("Dir::State::Lists=" + folder.resolve("home/.cache/vmft/linux")));
+        .allSatisfy(call ->
+            assertThat(call)
+                .contains("APT::Architecture=riscv64")
+                .contains("Dir::Etc::SourceParts=/dev/null")
+                .contains("Dir::State::Lists=" + folder.resolve("home/.cache/vmft/linux")));
     assertThat(Files.readString(folder.resolve("home/.cache/vmft/linux/sources.list")))
         .isEqualToIgnoringNewLines(
             Stream.of(

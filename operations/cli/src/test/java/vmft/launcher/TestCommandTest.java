@@ -74,7 +74,8 @@ class TestCommandTest {
         assumption was not met due to: [run as root]\s
         expected: 0
         \tat vmft.PairTest.boots(PairTest.java:1)
-        ]]></skipped>""");
+        ]]></skipped>\
+        """);
 
     assertThat(machine.vmft("test").exit()).isZero();
 

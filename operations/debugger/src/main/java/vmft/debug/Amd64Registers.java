@@ -188,9 +188,8 @@ final class Amd64Registers implements RegisterFile {
     if (feature.equals(CORE)) {
       return IntStream.range(0, FLAGS.size())
           .filter(bit -> !FLAGS.get(bit).equals("-"))
-          .mapToObj(
-              bit ->
-                  "<field name=\"%s\" start=\"%d\" end=\"%2$d\"/>".formatted(FLAGS.get(bit), bit))
+          .mapToObj(bit ->
+              "<field name=\"%s\" start=\"%d\" end=\"%2$d\"/>".formatted(FLAGS.get(bit), bit))
           .collect(Collectors.joining("", "<flags id=\"eflags\" size=\"4\">", "</flags>"));
     }
     return feature.equals(SSE)

@@ -43,10 +43,9 @@ record Fork(MachineCheckpoint from, long count, List<LogEntry> way, List<Event> 
       int index =
           (int)
               kept.stream()
-                  .filter(
-                      it ->
-                          it.count() < lastStop
-                              || it.count() == lastStop && !(it instanceof LogEntry.Answer))
+                  .filter(it ->
+                      it.count() < lastStop
+                          || it.count() == lastStop && !(it instanceof LogEntry.Answer))
                   .count();
       kept.add(index, Edits.ofStop(lastStop, count));
     }

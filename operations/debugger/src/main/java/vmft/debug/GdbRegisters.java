@@ -54,10 +54,9 @@ record GdbRegisters(RegisterFile file, Machine machine, int hart, CpuState state
   /** The low 64 bits of a register. */
   OptionalLong named(String name) {
     return IntStream.range(0, file.all().size())
-        .filter(
-            number ->
-                file.all().get(number).name().equals(name)
-                    || (name.equals("pc") && number == file.pc()))
+        .filter(number ->
+            file.all().get(number).name().equals(name)
+                || (name.equals("pc") && number == file.pc()))
         .mapToLong(number -> toLong(file.read(number, machine, hart, state)))
         .findFirst();
   }

@@ -73,14 +73,13 @@ final class GdbStops {
    */
   DebugStops stops(boolean withVirtual) {
     List<Watchpoint> all = new ArrayList<>();
-    watchpoints.forEach(
-        (named, physical) -> {
-          long mapped = physical.stream().mapToLong(it -> it.range().length()).sum();
-          if (withVirtual || mapped < named.range().length()) {
-            all.add(named);
-          }
-          all.addAll(physical);
-        });
+    watchpoints.forEach((named, physical) -> {
+      long mapped = physical.stream().mapToLong(it -> it.range().length()).sum();
+      if (withVirtual || mapped < named.range().length()) {
+        all.add(named);
+      }
+      all.addAll(physical);
+    });
     return new DebugStops(false, Set.copyOf(breakpoints), all);
   }
 

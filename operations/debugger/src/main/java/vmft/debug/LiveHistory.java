@@ -194,14 +194,13 @@ final class LiveHistory implements History {
     }
     AtomicReference<T> result = new AtomicReference<>();
     Optional<RefusedChange> refusal =
-        replica.call(
-            live -> {
-              Optional<RefusedChange> why = tether.refusal(at);
-              if (why.isEmpty()) {
-                result.set(task.doWith(live));
-              }
-              return why;
-            });
+        replica.call(live -> {
+          Optional<RefusedChange> why = tether.refusal(at);
+          if (why.isEmpty()) {
+            result.set(task.doWith(live));
+          }
+          return why;
+        });
     if (refusal.isPresent()) {
       throw refusal.get();
     }

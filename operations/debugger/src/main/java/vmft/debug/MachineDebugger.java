@@ -213,15 +213,14 @@ public final class MachineDebugger implements Tether {
   private void detach(ReplicaThread replica) {
     server = null;
     try {
-      replica.call(
-          live -> {
-            if (tether != null) {
-              tether.letGo();
-            }
-            tether = null;
-            present = Tether.NONE;
-            return null;
-          }); // also waits for a command of the monitor
+      replica.call(live -> {
+        if (tether != null) {
+          tether.letGo();
+        }
+        tether = null;
+        present = Tether.NONE;
+        return null;
+      }); // also waits for a command of the monitor
     } catch (IOException e) {
       // the machine has ended
     }

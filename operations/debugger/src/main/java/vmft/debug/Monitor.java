@@ -76,10 +76,9 @@ final class Monitor {
                   machine.memory());
       case "info cpus" ->
           IntStream.range(0, harts)
-              .mapToObj(
-                  it ->
-                      "%c CPU #%d: pc=0x%016x\n"
-                          .formatted(it == hart ? '*' : ' ', it, machine.harts().get(it).pc()))
+              .mapToObj(it ->
+                  "%c CPU #%d: pc=0x%016x\n"
+                      .formatted(it == hart ? '*' : ' ', it, machine.harts().get(it).pc()))
               .collect(Collectors.joining());
       case "when" -> Moment.text(machine.count(), machine.guestTicks()) + "\n";
       case "help", "?", "" -> HELP;

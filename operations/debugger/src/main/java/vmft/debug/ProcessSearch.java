@@ -27,11 +27,9 @@ record ProcessSearch(Debugger debugger, Tasks tasks, String name) {
   long here() {
     Set<String> seen = new TreeSet<>();
     return look(seen)
-        .orElseThrow(
-            () ->
-                VmftException.badInput(
-                    "--process: found no %s at that moment, but: %s",
-                    name, String.join(", ", seen)));
+        .orElseThrow(() ->
+            VmftException.badInput(
+                "--process: found no %s at that moment, but: %s", name, String.join(", ", seen)));
   }
 
   /**
@@ -54,11 +52,10 @@ record ProcessSearch(Debugger debugger, Tasks tasks, String name) {
             .formatted(name, String.join(", ", seen)));
     debugger.goTo(end);
     return lastToRun()
-        .orElseThrow(
-            () ->
-                VmftException.badInput(
-                    "--process: no %s has run in this recording; expected a name as ps shows it",
-                    name));
+        .orElseThrow(() ->
+            VmftException.badInput(
+                "--process: no %s has run in this recording; expected a name as ps shows it",
+                name));
   }
 
   private OptionalLong look(Set<String> seen) {

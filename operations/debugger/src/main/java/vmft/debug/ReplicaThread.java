@@ -30,15 +30,14 @@ record ReplicaThread(RunningReplica replica) {
   <T> T call(Task<T> task) throws IOException {
     AtomicReference<T> result = new AtomicReference<>();
     CompletableFuture<Optional<Objection>> done =
-        replica.change(
-            (live, answer) -> {
-              try {
-                result.set(task.doWith(live));
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-              answer.accept(Optional.empty());
-            });
+        replica.change((live, answer) -> {
+          try {
+            result.set(task.doWith(live));
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+          answer.accept(Optional.empty());
+        });
     while (true) {
       try {
         Optional<Objection> objection = done.get(POLL_MILLIS, TimeUnit.MILLISECONDS);

@@ -53,10 +53,9 @@ final class Tasks {
     return new Tasks(
         machine,
         KernelTypes.find(machine.memory(), STRUCTURES)
-            .orElseThrow(
-                () ->
-                    VmftException.badInput(
-                        "--process needs a Linux with CONFIG_DEBUG_INFO_BTF, such as Debian's")));
+            .orElseThrow(() ->
+                VmftException.badInput(
+                    "--process needs a Linux with CONFIG_DEBUG_INFO_BTF, such as Debian's")));
   }
 
   private Amd64State hart(int number) {

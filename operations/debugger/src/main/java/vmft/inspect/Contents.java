@@ -115,10 +115,9 @@ final class Contents {
           case EthernetFrame.IPV4 -> Ipv4Packet.parse(frame.payload()).map(Contents::describe);
           default -> Optional.empty();
         };
-    return payload.orElseGet(
-        () ->
-            String.format(
-                "type 0x%04x %s > %s", frame.etherType(), frame.source(), frame.destination()));
+    return payload.orElseGet(() ->
+        String.format(
+            "type 0x%04x %s > %s", frame.etherType(), frame.source(), frame.destination()));
   }
 
   private static String describe(ArpPacket arp) {

@@ -110,14 +110,13 @@ public record Lockstep(ReplayStarter one, ReplayStarter other) {
     lines.add(String.format("  %-18s %-16s   %s", "", a.engineIdentity(), b.engineIdentity()));
     Map<String, String> others = b.listing();
     a.listing()
-        .forEach(
-            (name, value) -> {
-              String other = others.get(name);
-              boolean differs = !value.equals(other);
-              if (differs || name.startsWith("x") || name.equals("pc")) {
-                lines.add(Narrowing.describe((differs ? "* " : "  ") + name, value, other));
-              }
-            });
+        .forEach((name, value) -> {
+          String other = others.get(name);
+          boolean differs = !value.equals(other);
+          if (differs || name.startsWith("x") || name.equals("pc")) {
+            lines.add(Narrowing.describe((differs ? "* " : "  ") + name, value, other));
+          }
+        });
     a.pageChecksums().differencesFrom(b.pageChecksums()).stream()
         .limit(16)
         .forEach(page -> lines.add(String.format("* memory page 0x%x", page)));

@@ -94,12 +94,11 @@ public record Narrowing(ReplayStarter one, ReplayStarter other) {
     List<String> lines = new ArrayList<>();
     Map<String, String> others = other.listing();
     one.listing()
-        .forEach(
-            (name, value) -> {
-              if (!value.equals(others.get(name))) {
-                lines.add(describe(name, value, others.get(name)));
-              }
-            });
+        .forEach((name, value) -> {
+          if (!value.equals(others.get(name))) {
+            lines.add(describe(name, value, others.get(name)));
+          }
+        });
     List<Long> pages = one.pageChecksums().differencesFrom(other.pageChecksums());
     pages.stream()
         .limit(MAX_PAGES)

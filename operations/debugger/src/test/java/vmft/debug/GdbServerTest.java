@@ -194,11 +194,10 @@ class GdbServerTest {
           .refusedWith(IOException.class)
           .inputs(150)
           .allocatingAtMost(64 << 20)
-          .feedTo(
-              packet -> {
-                serve(debugger, GdbClient.framed(packet));
-                serve(debugger, packet);
-              });
+          .feedTo(packet -> {
+            serve(debugger, GdbClient.framed(packet));
+            serve(debugger, packet);
+          });
     }
   }
 

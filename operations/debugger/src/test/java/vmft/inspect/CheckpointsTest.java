@@ -150,11 +150,10 @@ class CheckpointsTest {
       HostileInput.from(Arrays.copyOf(good, 4096))
           .refusedWith(IOException.class)
           .inputs(100)
-          .feedTo(
-              bytes -> {
-                Files.write(file, bytes);
-                starts(reader);
-              });
+          .feedTo(bytes -> {
+            Files.write(file, bytes);
+            starts(reader);
+          });
     }
   }
 

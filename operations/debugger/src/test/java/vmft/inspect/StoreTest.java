@@ -147,11 +147,10 @@ class StoreTest {
               new NetworkInput(),
               it -> {})) {
         store.listen(replica::onStore);
-        await(
-            () -> {
-              replica.input(inputs.randomInput());
-              return enough.test(Catalog.of(files()));
-            });
+        await(() -> {
+          replica.input(inputs.randomInput());
+          return enough.test(Catalog.of(files()));
+        });
         if (stops) {
           assertThat(replica.shutDownInStore(it -> true).get()).isTrue();
         }

@@ -138,11 +138,8 @@ public final class ControlSocket implements AutoCloseable {
       String line = lines.hasNextLine() ? lines.nextLine() : "";
       Optional<Record> answer =
           ReplicaRequest.fromLine(line)
-              .map(
-                  it ->
-                      it.kind() == ReplicaRequest.Kind.MAIL
-                          ? deliver(it.mail())
-                          : replica.apply(it));
+              .map(it ->
+                  it.kind() == ReplicaRequest.Kind.MAIL ? deliver(it.mail()) : replica.apply(it));
       if (answer.isPresent()) {
         Channels.newOutputStream(command).write((Json.line(answer.get()) + "\n").getBytes(UTF_8));
       }

@@ -282,11 +282,10 @@ public final class Registry implements AutoCloseable {
   private IOException unanswered() {
     return hosts
         .localFolder()
-        .map(
-            it ->
-                new IOException(
-                    "the hosts on this computer do not answer. Their disk has %d MiB left; if that is little, make room for %s"
-                        .formatted(it.toFile().getUsableSpace() >> 20, it.getParent())))
+        .map(it ->
+            new IOException(
+                "the hosts on this computer do not answer. Their disk has %d MiB left; if that is little, make room for %s"
+                    .formatted(it.toFile().getUsableSpace() >> 20, it.getParent())))
         .orElseGet(() -> new IOException(noMajority(listening())));
   }
 

@@ -19,12 +19,11 @@ public final class ThisHost {
   /** The list, which must exist. */
   public static Hosts hosts(TlsSettings tls) {
     return list(tls)
-        .orElseThrow(
-            () ->
-                VmftException.badInput(
-                    Program.named(
-                        "there is no list of hosts%s; type ./vmft host init or join, or copy one here from ./vmft certs"),
-                    tls.inFolders()));
+        .orElseThrow(() ->
+            VmftException.badInput(
+                Program.named(
+                    "there is no list of hosts%s; type ./vmft host init or join, or copy one here from ./vmft certs"),
+                tls.inFolders()));
   }
 
   /** The address under which other hosts reach this one. */
@@ -33,10 +32,9 @@ public final class ThisHost {
         .filter(host -> host.name().equals(hosts.self()))
         .findFirst()
         .map(Host::host)
-        .orElseThrow(
-            () ->
-                VmftException.badInput(
-                    Program.named(
-                        "this host was removed from the list of hosts; to add it again: ./vmft host")));
+        .orElseThrow(() ->
+            VmftException.badInput(
+                Program.named(
+                    "this host was removed from the list of hosts; to add it again: ./vmft host")));
   }
 }

@@ -111,9 +111,8 @@ public record HostService(
         Hosts hosts = ThisHost.hosts(tls);
         try (FolderLock lock =
             FolderLock.take(MachineFolder.ofHost(hosts), Duration.ofSeconds(1))
-                .orElseThrow(
-                    () ->
-                        new IOException(Program.named("./vmft host runs on this host already")))) {
+                .orElseThrow(() ->
+                    new IOException(Program.named("./vmft host runs on this host already")))) {
           if (tls.folder().filter(Enrolment::isPending).isPresent()) {
             ArbiterServer.setAsideIfForeign(directory, hosts.self(), ArbiterGroup.of(hosts))
                 .ifPresent(it -> sink.note("The data of an earlier join was moved to " + it + "."));

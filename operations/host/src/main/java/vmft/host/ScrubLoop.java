@@ -57,10 +57,9 @@ record ScrubLoop(Neighbours neighbours) implements Runnable {
     MachineRecord machine = machine(name);
     Optional<Blueprint> blueprint =
         machine.blueprint().filter(it -> it.volume().isPresent() && !machine.hasReplica());
-    return blueprint.flatMap(
-        it ->
-            Copy.on(folder.host(), machine.currentCopies())
-                .map(copy -> neighbours.volume(name, folder.volume(it, copy.id())))
-                .map(files -> new RestingVolume(folder, files)));
+    return blueprint.flatMap(it ->
+        Copy.on(folder.host(), machine.currentCopies())
+            .map(copy -> neighbours.volume(name, folder.volume(it, copy.id())))
+            .map(files -> new RestingVolume(folder, files)));
   }
 }

@@ -187,11 +187,10 @@ public record LocalMachine(String name, Path path) {
     return read(path.resolve("command"))
         .filter(it -> it.matches("\\d{1,18} \\w+"))
         .map(it -> it.split(" ", 2))
-        .map(
-            it ->
-                new Owner(
-                    Long.parseLong(it[0]),
-                    constant(Owner.Kind.values(), it[1]).orElse(Owner.Kind.OTHER)))
+        .map(it ->
+            new Owner(
+                Long.parseLong(it[0]),
+                constant(Owner.Kind.values(), it[1]).orElse(Owner.Kind.OTHER)))
         .filter(it -> ProcessHandle.of(it.process()).isPresent() && isLocked());
   }
 

@@ -173,13 +173,12 @@ public record ServicesReport(
         .forEach(it -> restarts.put(it.group(1), Integer.parseInt(it.group(2))));
     List<Service> services =
         matches(LINE, lines)
-            .map(
-                it ->
-                    new Service(
-                        it.group(1),
-                        it.group(2),
-                        Objects.toString(it.group(3), ""),
-                        restarts.getOrDefault(it.group(1), 0)))
+            .map(it ->
+                new Service(
+                    it.group(1),
+                    it.group(2),
+                    Objects.toString(it.group(3), ""),
+                    restarts.getOrDefault(it.group(1), 0)))
             .toList();
     List<String> surprises =
         lines.stream()

@@ -1,7 +1,5 @@
 package vmft.run;
 
-import tools.jackson.core.JacksonException;
-import tools.jackson.core.JsonParser;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -9,6 +7,8 @@ import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.Inquiry;
 import vmft.core.Failure;

@@ -40,11 +40,10 @@ final class RehearsalNetwork implements AutoCloseable {
     address = new HostAndPort(host, gateway.port()).toSocketAddress();
     SwitchServer ethernet = gateway.newSwitch();
     SwitchServer.LocalPort port = ethernet.attach("rehearsal", client::deliver);
-    client.plugIn(
-        frame -> {
-          port.receive(frame);
-          return true;
-        });
+    client.plugIn(frame -> {
+      port.receive(frame);
+      return true;
+    });
     gateway.open(machine, ethernet, Optional::empty);
   }
 

@@ -345,15 +345,13 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     CompletableFuture<Optional<Objection>> written = new CompletableFuture<>();
     CompletableFuture<Optional<Objection>> begun =
         end
-            ? replica.suspend(
-                (at, snapshot) -> {
-                  written.complete(write(file, guest, at, snapshot));
-                  return written.join().isEmpty();
-                })
-            : replica.save(
-                (at, snapshot) -> {
-                  var unused = written.completeAsync(() -> write(file, guest, at, snapshot));
-                });
+            ? replica.suspend((at, snapshot) -> {
+              written.complete(write(file, guest, at, snapshot));
+              return written.join().isEmpty();
+            })
+            : replica.save((at, snapshot) -> {
+              var unused = written.completeAsync(() -> write(file, guest, at, snapshot));
+            });
     var unused = begun.thenAccept(obstacle -> obstacle.ifPresent(it -> written.complete(obstacle)));
     return report(written.join().map(Objection::text).orElse(null));
   }

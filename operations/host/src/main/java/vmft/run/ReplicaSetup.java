@@ -126,14 +126,13 @@ public record ReplicaSetup(
               .watchedBy(
                   steps
                       .cure()
-                      .map(
-                          it ->
-                              new Watchdog.Rules(
-                                  it,
-                                  kindOf(prepared),
-                                  Mailbox::isReport,
-                                  control.deaths,
-                                  Watchdog.Scale.REAL)));
+                      .map(it ->
+                          new Watchdog.Rules(
+                              it,
+                              kindOf(prepared),
+                              Mailbox::isReport,
+                              control.deaths,
+                              Watchdog.Scale.REAL)));
       Surroundings with = new Surroundings(prepared, world, input, opened, tracing, control, watch);
       try (RunningReplica replica = starter.start(with);
           ControlSocket socket = control.serve(replica)) {

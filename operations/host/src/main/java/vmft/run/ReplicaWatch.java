@@ -189,10 +189,9 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
           reporter.scheduleAtFixedRate(sample, SAMPLE_MILLIS, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
     } else {
       // Not at once, because a takeover needs the processors first.
-      replica.onChange(
-          () -> {
-            var unused = reporter.schedule(sample, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
-          });
+      replica.onChange(() -> {
+        var unused = reporter.schedule(sample, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
+      });
       inBackground(sample);
     }
     ReplicaStatus end = replica.awaitEnd();

@@ -101,28 +101,27 @@ public final class Volume implements DiskAttachment {
    * @throws VmftException if the file or the address cannot be used
    */
   public static Volume open(VolumeFiles files, long term, HostAndPort listen, TlsSettings tls) {
-    return Disks.open(
-        () -> {
-          FileStore file = FileStore.open(files.image(), false);
-          if (file.bytes() % DiskConfig.SECTOR_BYTES != 0) {
-            file.close();
-            throw VmftException.badInput(
-                "image %s: expected a size that is a multiple of %d bytes, found %d",
-                files.image(), DiskConfig.SECTOR_BYTES, file.bytes());
-          }
-          ProgressFile progress = new ProgressFile(files.progress(), term);
-          VolumeImage image = VolumeImage.open(files, progress, file);
-          try {
-            Volume volume = new Volume(files, image, progress, listen, tls);
-            volume.onCurrent();
-            return volume;
-          } catch (IOException | RuntimeException e) {
-            try (progress) {
-              image.close();
-            }
-            throw e;
-          }
-        });
+    return Disks.open(() -> {
+      FileStore file = FileStore.open(files.image(), false);
+      if (file.bytes() % DiskConfig.SECTOR_BYTES != 0) {
+        file.close();
+        throw VmftException.badInput(
+            "image %s: expected a size that is a multiple of %d bytes, found %d",
+            files.image(), DiskConfig.SECTOR_BYTES, file.bytes());
+      }
+      ProgressFile progress = new ProgressFile(files.progress(), term);
+      VolumeImage image = VolumeImage.open(files, progress, file);
+      try {
+        Volume volume = new Volume(files, image, progress, listen, tls);
+        volume.onCurrent();
+        return volume;
+      } catch (IOException | RuntimeException e) {
+        try (progress) {
+          image.close();
+        }
+        throw e;
+      }
+    });
   }
 
   /**
@@ -154,11 +153,10 @@ public final class Volume implements DiskAttachment {
             expected.bytes(),
             () -> new VolumeJoin(live, image.checked(), files, tls),
             line -> volume.events.note(line));
-    volume.copy.whenCurrent(
-        requests -> {
-          progress.onCopied(requests);
-          volume.onCurrent();
-        });
+    volume.copy.whenCurrent(requests -> {
+      progress.onCopied(requests);
+      volume.onCurrent();
+    });
     return volume;
   }
 
@@ -205,11 +203,10 @@ public final class Volume implements DiskAttachment {
     }
     try {
       return answers
-          .submit(
-              () ->
-                  verifies
-                      ? Json.line(upkeep.verify(question.region())).getBytes(UTF_8)
-                      : question.answerFrom(upkeep.image()))
+          .submit(() ->
+              verifies
+                  ? Json.line(upkeep.verify(question.region())).getBytes(UTF_8)
+                  : question.answerFrom(upkeep.image()))
           .get();
     } catch (ExecutionException e) {
       throw new IOException(e.getCause().getMessage(), e.getCause());

@@ -33,10 +33,9 @@ final class LivePicture {
         title,
         machines.stream().map(LivePicture::machine).toList(),
         votes
-            .map(
-                it ->
-                    new PictureData.Overview(
-                        it.hosts(), stopped, it.answers() ? null : it.unknown(), architectures))
+            .map(it ->
+                new PictureData.Overview(
+                    it.hosts(), stopped, it.answers() ? null : it.unknown(), architectures))
             .orElse(null));
   }
 

@@ -198,27 +198,25 @@ public final class MachineHistory {
         all.stream()
             .filter(it -> it.kind() != Finding.Kind.DIFFERED)
             .filter(it -> it.millis() >= sinceMillis && !known.contains(it))
-            .map(
-                it ->
-                    new MachineEvent(
-                        it.millis(),
-                        it.kind() == Finding.Kind.REPAIRED ? Kind.REPAIRED : Kind.DAMAGED,
-                        name,
-                        it.machine() + ": " + it.sentence(host)))
+            .map(it ->
+                new MachineEvent(
+                    it.millis(),
+                    it.kind() == Finding.Kind.REPAIRED ? Kind.REPAIRED : Kind.DAMAGED,
+                    name,
+                    it.machine() + ": " + it.sentence(host)))
             .toList());
   }
 
   /** The blocks and files that each host has repaired. */
   Map<String, Long> repairs() {
     Map<String, Long> counts = new TreeMap<>();
-    findings.forEach(
-        (host, all) ->
-            counts.put(
-                host,
-                all.stream()
-                    .filter(it -> it.kind() == Finding.Kind.REPAIRED)
-                    .mapToLong(Finding::count)
-                    .sum()));
+    findings.forEach((host, all) ->
+        counts.put(
+            host,
+            all.stream()
+                .filter(it -> it.kind() == Finding.Kind.REPAIRED)
+                .mapToLong(Finding::count)
+                .sum()));
     return counts;
   }
 

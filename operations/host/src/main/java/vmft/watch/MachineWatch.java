@@ -154,11 +154,10 @@ public final class MachineWatch implements AutoCloseable {
       try {
         question
             .ask()
-            .ifPresent(
-                answer -> {
-                  heardNanos = System.nanoTime();
-                  report = answer;
-                });
+            .ifPresent(answer -> {
+              heardNanos = System.nanoTime();
+              report = answer;
+            });
       } catch (IOException e) {
         // its process has ended, or its host cannot be reached
       } finally {
@@ -201,15 +200,14 @@ public final class MachineWatch implements AutoCloseable {
    * @param listener receives events; called on one thread, which it must not block
    */
   public void start(Consumer<MachineEvent> listener) {
-    arbiter.ifPresent(
-        it -> {
-          var unused =
-              clock.scheduleWithFixedDelay(
-                  () -> readRecords(it), 0, RECORDS_MILLIS, TimeUnit.MILLISECONDS);
-          unused =
-              clock.scheduleWithFixedDelay(
-                  () -> findListening(it), RECORDS_MILLIS, RECORDS_MILLIS, TimeUnit.MILLISECONDS);
-        });
+    arbiter.ifPresent(it -> {
+      var unused =
+          clock.scheduleWithFixedDelay(
+              () -> readRecords(it), 0, RECORDS_MILLIS, TimeUnit.MILLISECONDS);
+      unused =
+          clock.scheduleWithFixedDelay(
+              () -> findListening(it), RECORDS_MILLIS, RECORDS_MILLIS, TimeUnit.MILLISECONDS);
+    });
     var unused =
         clock.scheduleAtFixedRate(() -> look(listener), 0, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
   }
@@ -313,20 +311,16 @@ public final class MachineWatch implements AutoCloseable {
       machine.holder().address().ifPresent(found::add);
       found.addAll(machine.backupAddresses().values());
     }
-    sources.forEach(
-        (key, source) -> {
-          if (key instanceof HostAndPort address
-              && source.report != null
-              && !source.isSilent(now)) {
-            found.add(address);
-          }
-        });
-    sources.forEach(
-        (key, source) -> {
-          if (key instanceof Path && source.report != null && source.report.address() != null) {
-            Fields.address(source.report.address()).ifPresent(found::remove);
-          }
-        });
+    sources.forEach((key, source) -> {
+      if (key instanceof HostAndPort address && source.report != null && !source.isSilent(now)) {
+        found.add(address);
+      }
+    });
+    sources.forEach((key, source) -> {
+      if (key instanceof Path && source.report != null && source.report.address() != null) {
+        Fields.address(source.report.address()).ifPresent(found::remove);
+      }
+    });
     return found;
   }
 
@@ -358,11 +352,10 @@ public final class MachineWatch implements AutoCloseable {
     // Other machines are this user's own on this computer. Another host cannot make them up.
     List<ReplicaReport> local =
         replicas.stream()
-            .filter(
-                it ->
-                    it.isHere()
-                        && !listed.contains(it.machine())
-                        && (last != null || arbiter.isEmpty()))
+            .filter(it ->
+                it.isHere()
+                    && !listed.contains(it.machine())
+                    && (last != null || arbiter.isEmpty()))
             .toList();
     events.addAll(updateLocal(local, now, millis));
     return events;
@@ -391,13 +384,12 @@ public final class MachineWatch implements AutoCloseable {
       }
       events.addAll(
           watched.history.update(checkup, now - watched.heardNanos > SILENCE_NANOS, millis));
-      findings.forEach(
-          (host, all) -> {
-            if (!all.equals(watched.findings.put(host, all))) {
-              List<Finding> own = all.stream().filter(it -> it.machine().equals(name)).toList();
-              events.addAll(watched.history.onFindings(host, own, startMillis));
-            }
-          });
+      findings.forEach((host, all) -> {
+        if (!all.equals(watched.findings.put(host, all))) {
+          List<Finding> own = all.stream().filter(it -> it.machine().equals(name)).toList();
+          events.addAll(watched.history.onFindings(host, own, startMillis));
+        }
+      });
     }
     return events;
   }
@@ -439,14 +431,13 @@ public final class MachineWatch implements AutoCloseable {
   private Optional<Votes> votes(long now) {
     boolean fresh = isFresh(now);
     Read last = read;
-    return arbiter.map(
-        it ->
-            new Votes(
-                fresh,
-                last == null ? 0 : last.voting.size(),
-                it.hosts().members().size(),
-                fresh ? HostSummary.ofAll(last.fleet, last.voting) : List.of(),
-                it.noMajority(listening)));
+    return arbiter.map(it ->
+        new Votes(
+            fresh,
+            last == null ? 0 : last.voting.size(),
+            it.hosts().members().size(),
+            fresh ? HostSummary.ofAll(last.fleet, last.voting) : List.of(),
+            it.noMajority(listening)));
   }
 
   @Override

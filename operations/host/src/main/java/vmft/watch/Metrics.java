@@ -69,9 +69,8 @@ final class Metrics {
     for (MachineHistory machine : machines) {
       machine
           .repairs()
-          .forEach(
-              (host, count) ->
-                  repairs.put(Labels.of("machine", machine.name(), "host", host), (double) count));
+          .forEach((host, count) ->
+              repairs.put(Labels.of("machine", machine.name(), "host", host), (double) count));
     }
     counter(
         "vmft_repairs", "Blocks and files that a host has repaired from another copy.", repairs);
@@ -200,9 +199,8 @@ final class Metrics {
 
   private void gauge(String name, String help, Map<Labels, Double> values) {
     GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name(name).help(help);
-    values.forEach(
-        (labels, value) ->
-            gauge.dataPoint(GaugeDataPointSnapshot.builder().labels(labels).value(value).build()));
+    values.forEach((labels, value) ->
+        gauge.dataPoint(GaugeDataPointSnapshot.builder().labels(labels).value(value).build()));
     all.metricSnapshot(gauge.build());
   }
 
@@ -210,13 +208,9 @@ final class Metrics {
   private void counter(String name, String help, Map<Labels, Double> values) {
     CounterSnapshot.Builder counter = CounterSnapshot.builder().name(name).help(help);
     // The library refuses a negative count, and one wrong replica must not hide all other figures.
-    values.forEach(
-        (labels, value) ->
-            counter.dataPoint(
-                CounterDataPointSnapshot.builder()
-                    .labels(labels)
-                    .value(Math.max(0, value))
-                    .build()));
+    values.forEach((labels, value) ->
+        counter.dataPoint(
+            CounterDataPointSnapshot.builder().labels(labels).value(Math.max(0, value)).build()));
     all.metricSnapshot(counter.build());
   }
 

@@ -124,11 +124,9 @@ public final class WatchPages {
     return machines.isEmpty()
         ? "No machine is running.\n"
         : machines.stream()
-            .flatMap(
-                it ->
-                    Stream.concat(
-                        Stream.of(it.sentence()),
-                        it.servicesDown().stream().map(line -> "  " + line)))
+            .flatMap(it ->
+                Stream.concat(
+                    Stream.of(it.sentence()), it.servicesDown().stream().map(line -> "  " + line)))
             .collect(Collectors.joining("\n", "", "\n"));
   }
 }

@@ -2,10 +2,10 @@ package vmft.event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 import vmft.json.Json;
 import vmft.protocol.ReplicaState;
 import vmft.protocol.Roster;

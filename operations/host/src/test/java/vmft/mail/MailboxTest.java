@@ -67,14 +67,13 @@ class MailboxTest {
   void watchEndsWithTheReportThatAllServicesRun() throws Exception {
     card.send(fromGuest(MailFrame.REPORT, false, report(1, "db running\nweb waiting\n")));
     FutureTask<Optional<String>> pending =
-        new FutureTask<>(
-            () -> {
-              boolean started = false;
-              while (!started) {
-                started = new StartWatch(1).await(mailbox::exchange);
-              }
-              return mailbox.services().orElseThrow().pending();
-            });
+        new FutureTask<>(() -> {
+          boolean started = false;
+          while (!started) {
+            started = new StartWatch(1).await(mailbox::exchange);
+          }
+          return mailbox.services().orElseThrow().pending();
+        });
     Daemon.start("watch", pending);
     assertThat(new StartWatch(0).await(mailbox::exchange)).isFalse();
     card.send(fromGuest(MailFrame.REPORT, false, report(2, "db running\nweb healthy\n")));
@@ -107,14 +106,13 @@ class MailboxTest {
             fromGuest(MailFrame.REPORT, false, report(1, "db running\n")),
             fromGuest(MailFrame.REPORT, true, new byte[1400]))
         .refusedWith(IOException.class)
-        .feedTo(
-            frame -> {
-              card.send(frame);
-              mailbox
-                  .services()
-                  .ifPresent(
-                      it -> assertThat(it.lines()).allMatch(line -> line.matches("\\P{Cntrl}*")));
-            });
+        .feedTo(frame -> {
+          card.send(frame);
+          mailbox
+              .services()
+              .ifPresent(
+                  it -> assertThat(it.lines()).allMatch(line -> line.matches("\\P{Cntrl}*")));
+        });
   }
 
   private static byte[] report(long free, String lines) {

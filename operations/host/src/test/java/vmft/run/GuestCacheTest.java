@@ -65,14 +65,13 @@ class GuestCacheTest {
     assertThatThrownBy(() -> cache.get(file("kernel"), copy -> copy.write('x')))
         .isInstanceOf(IOException.class)
         .hasMessageStartingWith("/there/Image has changed since the guest started");
-    assertThatThrownBy(
-            () ->
-                cache.get(
-                    file("kernel"),
-                    copy -> {
-                      copy.write('k');
-                      failIfAsked();
-                    }))
+    assertThatThrownBy(() ->
+            cache.get(
+                file("kernel"),
+                copy -> {
+                  copy.write('k');
+                  failIfAsked();
+                }))
         .hasMessage("asked");
     assertThat(folder).isEmptyDirectory();
   }

@@ -90,12 +90,11 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
     return application.services().stream()
         .filter(it -> it.source().platform().equals(Optional.of(Processor.AMD64)))
         .findFirst()
-        .map(
-            it ->
-                new ArchitectureChoice(
-                    Processor.AMD64,
-                    "as the platform of service %s says".formatted(it.name()),
-                    Kind.PREFERRED))
+        .map(it ->
+            new ArchitectureChoice(
+                Processor.AMD64,
+                "as the platform of service %s says".formatted(it.name()),
+                Kind.PREFERRED))
         .orElse(new ArchitectureChoice(Processor.RISCV64, "by default", Kind.DEFAULT));
   }
 

@@ -188,12 +188,11 @@ public final class Outline {
     add("groups", sandbox.groups());
     sandbox
         .ulimits()
-        .forEach(
-            (name, limit) -> {
-              if (!limit.equals(Sandbox.USUAL.ulimits().get(name))) {
-                add(name, limit.soft() + ":" + limit.hard());
-              }
-            });
+        .forEach((name, limit) -> {
+          if (!limit.equals(Sandbox.USUAL.ulimits().get(name))) {
+            add(name, limit.soft() + ":" + limit.hard());
+          }
+        });
     add("sysctl", pairs(sandbox.sysctls()));
     add("limits", pairs(sandbox.cgroup()));
     add("bytes of /dev/shm", sandbox.shmBytes());

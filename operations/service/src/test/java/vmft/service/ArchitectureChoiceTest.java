@@ -78,23 +78,23 @@ class ArchitectureChoiceTest {
       delimiter = '|',
       textBlock =
           """
-      nothing                          | 0 | riscv64, by default. Programs that encrypt or use vectors are faster with --arch amd64.
-      nothing                          | 1 | amd64, because db has no image for riscv64.
-      nothing                          | 2 | riscv64, because db has no image for amd64.
-      nothing                          | 3 | riscv64, because db has no image for amd64.
-      option=amd64 variable=riscv64    | 0 | amd64, as --arch says.
-      option=riscv64 platform=amd64    | 1 | riscv64, as --arch says.
-      variable=amd64                   | 0 | amd64, as VMFT_ARCH says.
-      variable=amd64                   | 1 | riscv64, because db has no image for amd64.
-      variable=riscv64 platform=amd64  | 1 | riscv64, as VMFT_ARCH says.
-      platform=amd64                   | 0 | amd64, as the platform of service main says.
-      old-host variable=amd64          | 1 | riscv64, because b runs release 1.1.
-      existing=riscv64 variable=amd64  | 0 | riscv64, as before.
-      existing=riscv64 platform=amd64  | 1 | riscv64, as before. It is many times faster after an up with --arch amd64 --change-arch.
-      existing=riscv64 old-host        | 1 | riscv64, as before.
-      existing=amd64 variable=riscv64  | 0 | amd64, as before.
-      existing=riscv64 option=amd64 changes | 0 | amd64, as --arch says.
-      """)
+          nothing                          | 0 | riscv64, by default. Programs that encrypt or use vectors are faster with --arch amd64.
+          nothing                          | 1 | amd64, because db has no image for riscv64.
+          nothing                          | 2 | riscv64, because db has no image for amd64.
+          nothing                          | 3 | riscv64, because db has no image for amd64.
+          option=amd64 variable=riscv64    | 0 | amd64, as --arch says.
+          option=riscv64 platform=amd64    | 1 | riscv64, as --arch says.
+          variable=amd64                   | 0 | amd64, as VMFT_ARCH says.
+          variable=amd64                   | 1 | riscv64, because db has no image for amd64.
+          variable=riscv64 platform=amd64  | 1 | riscv64, as VMFT_ARCH says.
+          platform=amd64                   | 0 | amd64, as the platform of service main says.
+          old-host variable=amd64          | 1 | riscv64, because b runs release 1.1.
+          existing=riscv64 variable=amd64  | 0 | riscv64, as before.
+          existing=riscv64 platform=amd64  | 1 | riscv64, as before. It is many times faster after an up with --arch amd64 --change-arch.
+          existing=riscv64 old-host        | 1 | riscv64, as before.
+          existing=amd64 variable=riscv64  | 0 | amd64, as before.
+          existing=riscv64 option=amd64 changes | 0 | amd64, as --arch says.
+          """)
   void saysWhatItChoosesAndWhy(String facts, int missingImages, String expected) {
     ArchitectureChoice choice = choose(facts);
     for (int i = 0; i < missingImages; i++) {

@@ -51,10 +51,9 @@ public final class NetworkInput implements Consumer<byte[]> {
       return;
     }
     waiting.addAndGet(InputQueue.roomFor(frame));
-    replica.accept(
-        (to, now) -> {
-          waiting.addAndGet(-InputQueue.roomFor(frame));
-          to.onInput(new Input.Frame(frame));
-        });
+    replica.accept((to, now) -> {
+      waiting.addAndGet(-InputQueue.roomFor(frame));
+      to.onInput(new Input.Frame(frame));
+    });
   }
 }

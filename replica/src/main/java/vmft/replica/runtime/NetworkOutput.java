@@ -26,11 +26,10 @@ final class NetworkOutput {
   /** The frames may wait for {@link #flush}. */
   void transmit(Output output) {
     unflushed = true;
-    drops.guard(
-        () ->
-            output.kind() == OutputKind.LARGE_FRAME
-                ? LargeFrame.parse(output.data()).sendTo(segment -> uplink.sendLater(segment))
-                : uplink.sendLater(output.data()));
+    drops.guard(() ->
+        output.kind() == OutputKind.LARGE_FRAME
+            ? LargeFrame.parse(output.data()).sendTo(segment -> uplink.sendLater(segment))
+            : uplink.sendLater(output.data()));
   }
 
   /**

@@ -142,12 +142,11 @@ final class PartnerConnection implements LogChannel.Listener {
 
   @Override
   public void onClosed(String reason) {
-    agent.deposit(
-        (to, now) -> {
-          if (isCurrent()) {
-            to.onChannelClosed(id, reason, now);
-          }
-        });
+    agent.deposit((to, now) -> {
+      if (isCurrent()) {
+        to.onChannelClosed(id, reason, now);
+      }
+    });
   }
 
   // ---- what leaves -----------------------------------------------------------------------------

@@ -208,17 +208,16 @@ final class ReplicaAgent implements AutoCloseable {
 
   private void deliver(Deposit urgent, boolean needsAnswer) {
     boolean isApplied =
-        borrow(
-            now -> {
-              urgent.applyTo(replica, now);
-              if (needsAnswer) {
-                replica.acknowledge(now);
-                if (replica.needsTurn(now)) {
-                  afterReturn.add(() -> deposit(NOTHING));
-                }
-              }
-              return true;
-            });
+        borrow(now -> {
+          urgent.applyTo(replica, now);
+          if (needsAnswer) {
+            replica.acknowledge(now);
+            if (replica.needsTurn(now)) {
+              afterReturn.add(() -> deposit(NOTHING));
+            }
+          }
+          return true;
+        });
     if (!isApplied) {
       deposit(urgent);
     }

@@ -269,11 +269,10 @@ public final class RunningReplica implements AutoCloseable {
     LateTrace entries = running.follower(parts, trace);
     FollowerReplica replica = entries.replica;
     if (origin != null) {
-      replica.passOnOrigin(
-          (at, state) -> {
-            entries.begin();
-            origin.accept(at, state);
-          });
+      replica.passOnOrigin((at, state) -> {
+        entries.begin();
+        origin.accept(at, state);
+      });
     }
     running.agent.drive(replica);
     running.open(parts, () -> running.partners.connect(live, 0, patience));
@@ -298,11 +297,10 @@ public final class RunningReplica implements AutoCloseable {
       TlsSettings tls,
       Function<String, TermClaimer> claimers)
       throws IOException {
-    agent.deposit(
-        (to, now) -> {
-          arbiter.connectLaterWith(claimers);
-          ((LiveReplica) to).acceptBackup(machine);
-        });
+    agent.deposit((to, now) -> {
+      arbiter.connectLaterWith(claimers);
+      ((LiveReplica) to).acceptBackup(machine);
+    });
     partners.listen(listen, tls);
   }
 
@@ -450,13 +448,12 @@ public final class RunningReplica implements AutoCloseable {
    */
   public CompletableFuture<Optional<Objection>> observe(
       int since, BiConsumer<Checkpoint, MachineSnapshot> receiver) {
-    return change(
-        (live, answer) -> {
-          if (live.state().isLive()) {
-            live.save(since, runningOn(receiver));
-          }
-          answer.accept(live.state().isLive() ? Optional.empty() : ENDED);
-        });
+    return change((live, answer) -> {
+      if (live.state().isLive()) {
+        live.save(since, runningOn(receiver));
+      }
+      answer.accept(live.state().isLive() ? Optional.empty() : ENDED);
+    });
   }
 
   /**
@@ -495,15 +492,14 @@ public final class RunningReplica implements AutoCloseable {
 
   private CompletableFuture<Boolean> shutDownIf(BiPredicate<LiveReplica, Long> saves) {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    agent.deposit(
-        (to, now) -> {
-          if (to instanceof LiveReplica live && live.mayShutDown() && saves.test(live, now)) {
-            ports.onMachineSaved();
-            agent.end();
-          } else if (!to.state().isFinal()) {
-            ended.complete(false);
-          }
-        });
+    agent.deposit((to, now) -> {
+      if (to instanceof LiveReplica live && live.mayShutDown() && saves.test(live, now)) {
+        ports.onMachineSaved();
+        agent.end();
+      } else if (!to.state().isFinal()) {
+        ended.complete(false);
+      }
+    });
     return ended.applyToEither(agent.whenEnded().thenApply(unused -> true), answer -> answer);
   }
 
@@ -527,23 +523,22 @@ public final class RunningReplica implements AutoCloseable {
 
   private CompletableFuture<Optional<Objection>> save(
       BiPredicate<Checkpoint, MachineSnapshot> receiver, Predicate<ReplicaState> allowed) {
-    return change(
-        (live, answer) -> {
-          if (objectionToSaving(live).isPresent()) {
-            answer.accept(objectionToSaving(live));
-          } else if (!allowed.test(live.state())) {
-            answer.accept(
-                Optional.of(
-                    new Objection(
-                        Objection.Cause.STILL_PROTECTED,
-                        "its backup could continue it as well; try again")));
-          } else {
-            if (live.save(0, receiver)) {
-              agent.end();
-            }
-            answer.accept(Optional.empty());
-          }
-        });
+    return change((live, answer) -> {
+      if (objectionToSaving(live).isPresent()) {
+        answer.accept(objectionToSaving(live));
+      } else if (!allowed.test(live.state())) {
+        answer.accept(
+            Optional.of(
+                new Objection(
+                    Objection.Cause.STILL_PROTECTED,
+                    "its backup could continue it as well; try again")));
+      } else {
+        if (live.save(0, receiver)) {
+          agent.end();
+        }
+        answer.accept(Optional.empty());
+      }
+    });
   }
 
   /**
@@ -555,16 +550,15 @@ public final class RunningReplica implements AutoCloseable {
   public CompletableFuture<Optional<Objection>> change(
       BiConsumer<LiveReplica, Consumer<Optional<Objection>>> change) {
     CompletableFuture<Optional<Objection>> answer = new CompletableFuture<>();
-    agent.deposit(
-        (to, now) -> {
-          if (to instanceof LiveReplica live) {
-            change.accept(live, answer::complete);
-          } else {
-            answer.complete(
-                Optional.of(
-                    new Objection(Objection.Cause.NOT_LIVE, "the machine runs on the other host")));
-          }
-        });
+    agent.deposit((to, now) -> {
+      if (to instanceof LiveReplica live) {
+        change.accept(live, answer::complete);
+      } else {
+        answer.complete(
+            Optional.of(
+                new Objection(Objection.Cause.NOT_LIVE, "the machine runs on the other host")));
+      }
+    });
     return answer;
   }
 
@@ -605,13 +599,12 @@ public final class RunningReplica implements AutoCloseable {
   /** Takes input from remote consoles. */
   public Keyboard keyboard() {
     return (position, bytes, answer) ->
-        agent.deposit(
-            (to, now) -> {
-              long before = to.console().end();
-              to.onInput(new Input.ConsoleText(position, bytes));
-              ConsoleState state = to.console();
-              answer.accept(state.end() > before, state);
-            });
+        agent.deposit((to, now) -> {
+          long before = to.console().end();
+          to.onInput(new Input.ConsoleText(position, bytes));
+          ConsoleState state = to.console();
+          answer.accept(state.end() > before, state);
+        });
   }
 
   /**

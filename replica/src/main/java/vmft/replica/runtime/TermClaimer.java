@@ -82,13 +82,12 @@ public final class TermClaimer implements AutoCloseable {
     var unused =
         fit.thenCombine(probed, (carries, probe) -> carries && probe != Verdict.UNKNOWN)
             .thenCompose(may -> may ? ask(term, claimant, false) : completedStage(Verdict.UNKNOWN))
-            .thenAccept(
-                verdict -> {
-                  if (verdict != Verdict.UNKNOWN) {
-                    deferrals.set(0);
-                  }
-                  answer.accept(verdict);
-                });
+            .thenAccept(verdict -> {
+              if (verdict != Verdict.UNKNOWN) {
+                deferrals.set(0);
+              }
+              answer.accept(verdict);
+            });
   }
 
   /**
@@ -101,11 +100,10 @@ public final class TermClaimer implements AutoCloseable {
   void ask(Term won, String claimant, Consumer<Verdict> answer) {
     var unused =
         ask(won, claimant, true)
-            .thenApply(
-                verdict -> {
-                  answer.accept(verdict);
-                  return verdict != Verdict.UNKNOWN;
-                })
+            .thenApply(verdict -> {
+              answer.accept(verdict);
+              return verdict != Verdict.UNKNOWN;
+            })
             .thenAcceptAsync(probes); // it may look for the cause
   }
 
@@ -188,9 +186,8 @@ public final class TermClaimer implements AutoCloseable {
     }
     return service
         .reachable(timeout)
-        .thenCompose(
-            answers ->
-                answers ? ask(service, term, claimant, false) : completedStage(Verdict.UNKNOWN));
+        .thenCompose(answers ->
+            answers ? ask(service, term, claimant, false) : completedStage(Verdict.UNKNOWN));
   }
 
   /** Returns at once, although connections may take seconds to close. */

@@ -139,14 +139,13 @@ class ReplicaAgentTest {
         () -> {
           throw new IllegalStateException("planted");
         };
-    agent.deposit(
-        (to, now) -> {
-          agent.beginSharedRun();
-          CompletableFuture.runAsync(() -> agent.deliver((shared, at) -> agent.write(faulty)))
-              .exceptionally(lost -> null) // as a thread that ends without a word
-              .join();
-          agent.endSharedRun();
-        });
+    agent.deposit((to, now) -> {
+      agent.beginSharedRun();
+      CompletableFuture.runAsync(() -> agent.deliver((shared, at) -> agent.write(faulty)))
+          .exceptionally(lost -> null) // as a thread that ends without a word
+          .join();
+      agent.endSharedRun();
+    });
     assertThat(agent.awaitEnd(Duration.ofSeconds(100))).isTrue();
     assertThatThrownBy(agent::awaitEnd).hasRootCauseMessage("planted");
   }

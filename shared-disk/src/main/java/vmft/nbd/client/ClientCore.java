@@ -111,12 +111,11 @@ public final class ClientCore {
 
   /** Creates a caller's flush. */
   public ClientRequest flush(BlockClient.IoCallback done) {
-    return ClientRequest.flush(
-        (status, data, extents) -> {
-          NbdError result = status == NbdError.OK ? unreportedFailure : status;
-          unreportedFailure = NbdError.OK;
-          done.onDone(result);
-        });
+    return ClientRequest.flush((status, data, extents) -> {
+      NbdError result = status == NbdError.OK ? unreportedFailure : status;
+      unreportedFailure = NbdError.OK;
+      done.onDone(result);
+    });
   }
 
   /** The export is opened without a holder. */
@@ -291,11 +290,10 @@ public final class ClientCore {
         !unflushed.isEmpty() && nowNanos - unflushedSince >= settings.maxUnflushedTime().toNanos();
     if (ownFlush == null && (old || unflushed.bytes() >= settings.maxUnflushedBytes())) {
       ownFlush =
-          ClientRequest.flush(
-              (status, data, extents) -> {
-                ownFlush = null;
-                keepFailure(status);
-              });
+          ClientRequest.flush((status, data, extents) -> {
+            ownFlush = null;
+            keepFailure(status);
+          });
       requests.addFirst(ownFlush);
     }
   }
@@ -356,9 +354,8 @@ public final class ClientCore {
     if (found.isPresent()) {
       timeoutsInARow = Math.min(timeoutsInARow + 1, MAX_DOUBLINGS);
     }
-    return found.map(
-        request ->
-            "no answer to a %s within %.1f s"
-                .formatted(request.operation(), (nowNanos - request.sentAtNanos()) / 1e9));
+    return found.map(request ->
+        "no answer to a %s within %.1f s"
+            .formatted(request.operation(), (nowNanos - request.sentAtNanos()) / 1e9));
   }
 }

@@ -150,10 +150,9 @@ public final class ReplyDecoder {
   private ClientRequest request(long cookie) throws ProtocolException {
     return inFlight
         .apply(cookie)
-        .orElseThrow(
-            () ->
-                new ProtocolException(
-                    "reply: expected the cookie of a request in flight, found " + cookie));
+        .orElseThrow(() ->
+            new ProtocolException(
+                "reply: expected the cookie of a request in flight, found " + cookie));
   }
 
   private void finish() throws ProtocolException {

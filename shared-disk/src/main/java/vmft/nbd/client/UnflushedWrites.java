@@ -93,12 +93,11 @@ final class UnflushedWrites {
   /** The kept writes as requests. They do not overlap, so their order does not matter. */
   List<ClientRequest> asRequests(ClientRequest.Callback callback) {
     List<ClientRequest> requests = new ArrayList<>();
-    byStart.forEach(
-        (at, entry) ->
-            requests.add(
-                entry.data().length == 0
-                    ? ClientRequest.zeroes(at, entry.length(), entry.mayTrim(), callback)
-                    : ClientRequest.write(at, entry.data(), 0, (int) entry.length(), callback)));
+    byStart.forEach((at, entry) ->
+        requests.add(
+            entry.data().length == 0
+                ? ClientRequest.zeroes(at, entry.length(), entry.mayTrim(), callback)
+                : ClientRequest.write(at, entry.data(), 0, (int) entry.length(), callback)));
     return requests;
   }
 

@@ -33,15 +33,13 @@ final class BlockStatuses {
   static List<String> list(List<String> queries) {
     Stream<String> found =
         CONTEXTS.stream()
-            .filter(
-                context ->
-                    queries.isEmpty()
-                        || queries.stream()
-                            .anyMatch(
-                                query ->
-                                    query.endsWith(":")
-                                        ? context.startsWith(query)
-                                        : context.equals(query)));
+            .filter(context ->
+                queries.isEmpty()
+                    || queries.stream()
+                        .anyMatch(query ->
+                            query.endsWith(":")
+                                ? context.startsWith(query)
+                                : context.equals(query)));
     return Stream.concat(found, queries.stream().filter(ExportName.FENCE_CONTEXT::equals)).toList();
   }
 

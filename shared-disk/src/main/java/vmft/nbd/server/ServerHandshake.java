@@ -180,10 +180,9 @@ public final class ServerHandshake {
     return reply(
         option,
         names.stream()
-            .map(
-                name ->
-                    new OptionReply.MetaContext(
-                        option.code(), option.sets() ? BlockStatuses.id(name) : 0, name))
+            .map(name ->
+                new OptionReply.MetaContext(
+                    option.code(), option.sets() ? BlockStatuses.id(name) : 0, name))
             .toList());
   }
 

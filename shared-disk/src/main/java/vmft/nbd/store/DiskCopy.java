@@ -275,17 +275,16 @@ public final class DiskCopy {
     ExecutorService pool = Executors.newFixedThreadPool(threads, Daemon.threads("disk-copy"));
     CompletionService<Void> workers = new ExecutorCompletionService<>(pool);
     for (int i = 0; i < threads; i++) {
-      workers.submit(
-          () -> {
-            for (long at = next.getAndAdd(stepBytes);
-                at < total && !stopped.get();
-                at = next.getAndAdd(stepBytes)) {
-              int length = (int) Math.min(stepBytes, total - at);
-              step.run(at, length);
-              done.addAndGet(length);
-            }
-            return null;
-          });
+      workers.submit(() -> {
+        for (long at = next.getAndAdd(stepBytes);
+            at < total && !stopped.get();
+            at = next.getAndAdd(stepBytes)) {
+          int length = (int) Math.min(stepBytes, total - at);
+          step.run(at, length);
+          done.addAndGet(length);
+        }
+        return null;
+      });
     }
     try {
       int running = threads;

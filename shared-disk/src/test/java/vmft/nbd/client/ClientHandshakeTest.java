@@ -157,9 +157,8 @@ final class ClientHandshakeTest {
     }
     HostileInput.from(Arrays.copyOf(answers.array(), answers.position()))
         .refusedWith(IOException.class)
-        .feedTo(
-            bytes ->
-                handshake("nbd://h/disk", List.of("base:allocation")).take(ByteBuffer.wrap(bytes)));
+        .feedTo(bytes ->
+            handshake("nbd://h/disk", List.of("base:allocation")).take(ByteBuffer.wrap(bytes)));
   }
 
   private void greet() throws IOException {

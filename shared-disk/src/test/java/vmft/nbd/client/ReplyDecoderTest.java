@@ -109,10 +109,9 @@ final class ReplyDecoderTest {
                   ? new byte[][] {whole, Arrays.copyOf(chunks.array(), chunks.position())}
                   : new byte[][] {simple.array()})
           .refusedWith(ProtocolException.class)
-          .feedTo(
-              bytes ->
-                  decoder(structured, (cookie, error, data, extents) -> {})
-                      .take(ByteBuffer.wrap(bytes)));
+          .feedTo(bytes ->
+              decoder(structured, (cookie, error, data, extents) -> {})
+                  .take(ByteBuffer.wrap(bytes)));
     }
   }
 

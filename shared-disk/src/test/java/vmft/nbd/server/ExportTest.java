@@ -184,14 +184,13 @@ final class ExportTest {
     assertThat(begun.await(10, TimeUnit.SECONDS)).isTrue();
     old.arrive();
     CompletableFuture<Session> opening =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                return open("m", 2, false);
-              } catch (Exception e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try {
+            return open("m", 2, false);
+          } catch (Exception e) {
+            throw new IllegalStateException(e);
+          }
+        });
     while (!kinds().contains(ServerEvent.Kind.SHUT_OUT)) {
       Thread.onSpinWait();
     }
@@ -227,15 +226,14 @@ final class ExportTest {
     assertThat(begun.await(10, TimeUnit.SECONDS)).isTrue();
     old.close();
     CompletableFuture<Byte> opening =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                open("n", 1, true);
-                return store.at(0);
-              } catch (Exception e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try {
+            open("n", 1, true);
+            return store.at(0);
+          } catch (Exception e) {
+            throw new IllegalStateException(e);
+          }
+        });
     while (events.stream().filter(it -> it.kind() == ServerEvent.Kind.SHUT_OUT).count() < 1) {
       Thread.onSpinWait();
     }

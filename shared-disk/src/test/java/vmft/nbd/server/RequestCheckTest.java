@@ -96,15 +96,14 @@ final class RequestCheckTest {
     }
     HostileInput.from(valid)
         .refusedWith(ProtocolException.class)
-        .feedTo(
-            bytes -> {
-              ByteBuffer in = ByteBuffer.wrap(Arrays.copyOf(bytes, Request.BYTES));
-              Request request = Request.decode(in);
-              if (RequestRunner.check(request, SIZE, false, STRUCTURED).isEmpty()
-                  && request.type() != Request.FLUSH) {
-                assertThat(request.offset()).isBetween(0L, SIZE - request.length());
-                assertThat(request.payload()).isLessThanOrEqualTo(Request.MAX_PAYLOAD);
-              }
-            });
+        .feedTo(bytes -> {
+          ByteBuffer in = ByteBuffer.wrap(Arrays.copyOf(bytes, Request.BYTES));
+          Request request = Request.decode(in);
+          if (RequestRunner.check(request, SIZE, false, STRUCTURED).isEmpty()
+              && request.type() != Request.FLUSH) {
+            assertThat(request.offset()).isBetween(0L, SIZE - request.length());
+            assertThat(request.payload()).isLessThanOrEqualTo(Request.MAX_PAYLOAD);
+          }
+        });
   }
 }

@@ -208,14 +208,13 @@ final class ServerHandshakeTest {
     }
     HostileInput.from(Arrays.copyOf(options.array(), options.position()))
         .refusedWith(ProtocolException.class)
-        .feedTo(
-            bytes -> {
-              ServerHandshake fresh = new ServerHandshake(exports, false, true);
-              ByteBuffer in = ByteBuffer.wrap(bytes);
-              for (boolean more = true; more; ) {
-                more = fresh.next(in).isPresent();
-              }
-            });
+        .feedTo(bytes -> {
+          ServerHandshake fresh = new ServerHandshake(exports, false, true);
+          ByteBuffer in = ByteBuffer.wrap(bytes);
+          for (boolean more = true; more; ) {
+            more = fresh.next(in).isPresent();
+          }
+        });
   }
 
   @Test

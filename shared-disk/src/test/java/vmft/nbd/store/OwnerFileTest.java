@@ -112,17 +112,15 @@ final class OwnerFileTest {
             "vmft fence 1\nmachine m-1\nepoch 7\n")
         .refusedWith(IOException.class)
         .inputs(100)
-        .feedTo(
-            text -> {
-              CRC32 crc = new CRC32();
-              crc.update(text);
-              byte[] slots = Arrays.copyOf(text, 8192);
-              String checksum = "checksum %08x\n".formatted(crc.getValue());
-              System.arraycopy(
-                  checksum.getBytes(StandardCharsets.US_ASCII), 0, slots, text.length, 18);
-              Files.write(path, text.length > 40 ? slots : text);
-              new OwnerFile(path).load();
-            });
+        .feedTo(text -> {
+          CRC32 crc = new CRC32();
+          crc.update(text);
+          byte[] slots = Arrays.copyOf(text, 8192);
+          String checksum = "checksum %08x\n".formatted(crc.getValue());
+          System.arraycopy(checksum.getBytes(StandardCharsets.US_ASCII), 0, slots, text.length, 18);
+          Files.write(path, text.length > 40 ? slots : text);
+          new OwnerFile(path).load();
+        });
   }
 
   @ParameterizedTest

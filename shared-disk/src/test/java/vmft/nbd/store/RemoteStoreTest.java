@@ -94,11 +94,10 @@ final class RemoteStoreTest {
       RemoteStore store = open(new NbdUri("127.0.0.1", relay.port(), "disk", false));
       relay.close();
       CompletableFuture<Void> write =
-          CompletableFuture.runAsync(
-              () ->
-                  assertThatThrownBy(() -> store.write(0, ByteBuffer.allocate(8192)))
-                      .isInstanceOf(IOException.class)
-                      .hasMessageContaining("closed"));
+          CompletableFuture.runAsync(() ->
+              assertThatThrownBy(() -> store.write(0, ByteBuffer.allocate(8192)))
+                  .isInstanceOf(IOException.class)
+                  .hasMessageContaining("closed"));
       store.close();
       write.get(10, TimeUnit.SECONDS);
     }

@@ -82,20 +82,18 @@ final class TransmissionTest {
   void decodesOrRefusesHostilePayloads() {
     byte[][] valid =
         payloads()
-            .map(
-                payload -> {
-                  ByteBuffer encoded = payload.encode();
-                  ByteBuffer all = ByteBuffer.allocate(Short.BYTES + encoded.remaining());
-                  return all.putShort((short) payload.type()).put(encoded).array();
-                })
+            .map(payload -> {
+              ByteBuffer encoded = payload.encode();
+              ByteBuffer all = ByteBuffer.allocate(Short.BYTES + encoded.remaining());
+              return all.putShort((short) payload.type()).put(encoded).array();
+            })
             .toArray(byte[][]::new);
     HostileInput.from(valid)
         .refusedWith(ProtocolException.class)
-        .feedTo(
-            bytes -> {
-              ByteBuffer in = ByteBuffer.wrap(Arrays.copyOf(bytes, Math.max(2, bytes.length)));
-              ChunkPayload.decode(in.getShort() & 0xffff, in);
-            });
+        .feedTo(bytes -> {
+          ByteBuffer in = ByteBuffer.wrap(Arrays.copyOf(bytes, Math.max(2, bytes.length)));
+          ChunkPayload.decode(in.getShort() & 0xffff, in);
+        });
   }
 
   @Test

@@ -178,11 +178,10 @@ public final class ArbiterServer implements AutoCloseable {
     member =
         group
             .member(id)
-            .orElseThrow(
-                () ->
-                    new StartException(
-                        "the group has no replica \"%s\"; choose one of %s"
-                            .formatted(id, group.names())));
+            .orElseThrow(() ->
+                new StartException(
+                    "the group has no replica \"%s\"; choose one of %s"
+                        .formatted(id, group.names())));
     requireFreePort(member);
     storage = openStorage(directory, member, group);
     callbacks = new Callbacks(group, member, tls, notes);
@@ -202,11 +201,10 @@ public final class ArbiterServer implements AutoCloseable {
       if (group.cluster().isPresent()) { // a host without data never votes, so this is safe
         storage
             .setAsideIfDamaged()
-            .ifPresent(
-                aside ->
-                    notes.accept(
-                        "WARNING: the arbiter's data on %s is damaged, and was moved to %s. The other hosts send theirs."
-                            .formatted(id, aside)));
+            .ifPresent(aside ->
+                notes.accept(
+                    "WARNING: the arbiter's data on %s is damaged, and was moved to %s. The other hosts send theirs."
+                        .formatted(id, aside)));
       }
       TornEntry.cut(storage.raft());
       storage.makeDurable();

@@ -64,15 +64,14 @@ final class ClientConnection extends ByteToMessageDecoder {
     var unused =
         requests
             .apply(request)
-            .whenComplete(
-                (answer, failure) -> {
-                  var unusedWrite =
-                      failure != null
-                          ? context.close()
-                          : context
-                              .writeAndFlush(Unpooled.wrappedBuffer(answer.encode()))
-                              .addListener(written -> unanswered--);
-                });
+            .whenComplete((answer, failure) -> {
+              var unusedWrite =
+                  failure != null
+                      ? context.close()
+                      : context
+                          .writeAndFlush(Unpooled.wrappedBuffer(answer.encode()))
+                          .addListener(written -> unanswered--);
+            });
   }
 
   @Override

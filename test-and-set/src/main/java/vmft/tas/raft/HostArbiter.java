@@ -167,11 +167,10 @@ public final class HostArbiter implements AutoCloseable {
   }
 
   private Future<?> probe(int bytes) {
-    return disk.submit(
-        () -> {
-          StorageDirectory.probe(directory, bytes);
-          return null;
-        });
+    return disk.submit(() -> {
+      StorageDirectory.probe(directory, bytes);
+      return null;
+    });
   }
 
   private String diskFails(String reason) {

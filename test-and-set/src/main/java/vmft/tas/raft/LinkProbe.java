@@ -124,12 +124,11 @@ public final class LinkProbe implements AutoCloseable {
   }
 
   private synchronized Optional<ServerConnection> connection(ArbiterGroup group, Member server) {
-    connections.forEach(
-        (member, connection) -> {
-          if (!group.members().contains(member)) {
-            connection.close();
-          }
-        });
+    connections.forEach((member, connection) -> {
+      if (!group.members().contains(member)) {
+        connection.close();
+      }
+    });
     connections.values().removeIf(it -> it.hasEnded(Duration.ZERO));
     if (!closed && !connections.containsKey(server)) {
       connections.put(server, new ServerConnection(server, group.isProtectedBy(tls), tls, timeout));

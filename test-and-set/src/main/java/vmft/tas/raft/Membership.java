@@ -220,9 +220,8 @@ final class Membership {
   /** Whether these members include this replica, under its present address. */
   private boolean isIn(Collection<RaftPeer> peers) {
     return peers.stream()
-        .anyMatch(
-            peer ->
-                peer.getId().equals(server.getId()) && peer.getAddress().equals(self.address()));
+        .anyMatch(peer ->
+            peer.getId().equals(server.getId()) && peer.getAddress().equals(self.address()));
   }
 
   private void announce(Division own) {
@@ -434,10 +433,9 @@ final class Membership {
             views.stream()
                 .filter(View::leads)
                 .findFirst()
-                .orElseThrow(
-                    () ->
-                        new IOException(
-                            "no majority of the hosts answers; start them, or see 'If a majority is lost for good' in docs/reference/TROUBLESHOOTING.md"));
+                .orElseThrow(() ->
+                    new IOException(
+                        "no majority of the hosts answers; start them, or see 'If a majority is lost for good' in docs/reference/TROUBLESHOOTING.md"));
         List<RaftPeer> members = new ArrayList<>(leader.peers());
         if (!members.removeIf(peer -> peer.getId().toString().equals(id))) {
           if (answers.containsKey(id)) {
@@ -477,11 +475,10 @@ final class Membership {
   private void setAsideAllBut(RaftGroupId group) throws IOException {
     storage
         .setAsideAllBut(group.getUuid())
-        .ifPresent(
-            aside ->
-                notes.accept(
-                    "WARNING: the other hosts have another arbiter, which is newer or has machines. %s joins it, and has moved its own data to %s."
-                        .formatted(self.id(), aside)));
+        .ifPresent(aside ->
+            notes.accept(
+                "WARNING: the other hosts have another arbiter, which is newer or has machines. %s joins it, and has moved its own data to %s."
+                    .formatted(self.id(), aside)));
   }
 
   private void add(RaftGroup group) throws IOException {

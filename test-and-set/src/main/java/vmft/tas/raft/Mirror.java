@@ -159,11 +159,9 @@ public record Mirror(
   /** Returns the winners as of the last answer, sorted by name. */
   List<Winner> winners() {
     return claims.values().stream()
-        .map(
-            it ->
-                new Winner(
-                    it.claim(),
-                    Duration.ofSeconds(TimeUnit.NANOSECONDS.toSeconds(now - it.nanos()))))
+        .map(it ->
+            new Winner(
+                it.claim(), Duration.ofSeconds(TimeUnit.NANOSECONDS.toSeconds(now - it.nanos()))))
         .toList();
   }
 }

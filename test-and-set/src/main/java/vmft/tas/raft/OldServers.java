@@ -48,19 +48,17 @@ final class OldServers implements AutoCloseable {
   ByteBuffer execute(Member server, UUID raftGroup, List<Condition> conditions, byte[] request)
       throws IOException {
     RaftGroupId id = RaftGroupId.valueOf(raftGroup);
-    return translate(
-        () -> {
-          if (!conditions.isEmpty()) {
-            try {
-              return client()
-                  .execute(server, id, new ConditionalClaim(conditions, request).encode());
-            } catch (StateMachineException e) {
-              LoggerFactory.getLogger(OldServers.class)
-                  .info("{} cannot check conditions: {}", server, e.getMessage());
-            }
-          }
-          return client().execute(server, id, request);
-        });
+    return translate(() -> {
+      if (!conditions.isEmpty()) {
+        try {
+          return client().execute(server, id, new ConditionalClaim(conditions, request).encode());
+        } catch (StateMachineException e) {
+          LoggerFactory.getLogger(OldServers.class)
+              .info("{} cannot check conditions: {}", server, e.getMessage());
+        }
+      }
+      return client().execute(server, id, request);
+    });
   }
 
   Optional<Standing> standing(Member server, UUID raftGroup) throws IOException {

@@ -273,15 +273,14 @@ public final class RaftTestAndSet implements TestAndSet {
   public CompletionStage<Boolean> reachable(Duration timeout) {
     CompletableFuture<Boolean> reached = probe(Pace.TO_ALL, timeout);
     var unused =
-        reached.thenAccept(
-            yes -> {
-              if (yes
-                  && replicas.group().cluster().isEmpty()
-                  && probesAnswered.incrementAndGet() == 2) {
-                CompletableFuture.delayedExecutor(SECONDS_TO_WARM_UP, TimeUnit.SECONDS)
-                    .execute(() -> warmUp(WARM_UP_PROBES));
-              }
-            });
+        reached.thenAccept(yes -> {
+          if (yes
+              && replicas.group().cluster().isEmpty()
+              && probesAnswered.incrementAndGet() == 2) {
+            CompletableFuture.delayedExecutor(SECONDS_TO_WARM_UP, TimeUnit.SECONDS)
+                .execute(() -> warmUp(WARM_UP_PROBES));
+          }
+        });
     return reached.minimalCompletionStage();
   }
 
@@ -295,12 +294,11 @@ public final class RaftTestAndSet implements TestAndSet {
       var unused =
           servers
               .probeLink(member)
-              .thenAccept(
-                  answered -> {
-                    if (answered && missing.decrementAndGet() == 0) {
-                      carried.complete(true);
-                    }
-                  });
+              .thenAccept(answered -> {
+                if (answered && missing.decrementAndGet() == 0) {
+                  carried.complete(true);
+                }
+              });
     }
     return carried.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
@@ -309,12 +307,11 @@ public final class RaftTestAndSet implements TestAndSet {
     if (probes > 0) {
       var unused =
           probe(Pace.URGENT, Duration.ofSeconds(1))
-              .thenAccept(
-                  answered -> {
-                    if (answered) {
-                      warmUp(probes - 1);
-                    }
-                  });
+              .thenAccept(answered -> {
+                if (answered) {
+                  warmUp(probes - 1);
+                }
+              });
     }
   }
 
@@ -377,10 +374,9 @@ public final class RaftTestAndSet implements TestAndSet {
     CompletableFuture.anyOf(all, enough).join();
     // A host that is connected but late still waits for an answer at the address.
     return answers.entrySet().stream()
-        .map(
-            it ->
-                it.getValue()
-                    .getNow(servers.isConnectedTo(it.getKey()) ? Reached.NOBODY : Reached.SILENT))
+        .map(it ->
+            it.getValue()
+                .getNow(servers.isConnectedTo(it.getKey()) ? Reached.NOBODY : Reached.SILENT))
         .toList();
   }
 
@@ -430,18 +426,17 @@ public final class RaftTestAndSet implements TestAndSet {
     Request<T> request = new Request<>(question, pace);
     pending.add(request);
     var unused =
-        request.reply.whenComplete(
-            (reply, failure) -> {
-              pending.remove(request);
-              if (reply.isEmpty()) {
-                leader = null;
-                LOG.info(
-                    "{}: no majority answered within {} ms: {}",
-                    subject,
-                    timeout.toMillis(),
-                    request.failures);
-              }
-            });
+        request.reply.whenComplete((reply, failure) -> {
+          pending.remove(request);
+          if (reply.isEmpty()) {
+            leader = null;
+            LOG.info(
+                "{}: no majority answered within {} ms: {}",
+                subject,
+                timeout.toMillis(),
+                request.failures);
+          }
+        });
     request.askNewMembers();
     return request.reply.completeOnTimeout(
         Optional.empty(), timeout.toMillis(), TimeUnit.MILLISECONDS);

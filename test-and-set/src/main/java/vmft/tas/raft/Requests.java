@@ -131,11 +131,10 @@ final class Requests implements AutoCloseable {
     } catch (IOException | MalformedCommandException | SecurityException e) {
       answer = CompletableFuture.failedStage(e);
     }
-    return answer.handle(
-        (body, failure) ->
-            failure == null
-                ? request.answer(own, body)
-                : request.decline(own, RaftSettings.describe(failure)));
+    return answer.handle((body, failure) ->
+        failure == null
+            ? request.answer(own, body)
+            : request.decline(own, RaftSettings.describe(failure)));
   }
 
   /** A server has one at most; null if it has none. */
@@ -178,11 +177,10 @@ final class Requests implements AutoCloseable {
       table(own).touch(machine);
       // A claim that has won before the roll call, and still has after it, has won all along.
       return confirm(own, Optional.of(machine))
-          .thenCompose(
-              leads ->
-                  leads && table(own).hasWon(set.claim())
-                      ? done(Reply.WON.bytes())
-                      : log(own, request));
+          .thenCompose(leads ->
+              leads && table(own).hasWon(set.claim())
+                  ? done(Reply.WON.bytes())
+                  : log(own, request));
     }
     return submit(own, request, RaftClientRequest.writeRequestType());
   }

@@ -179,14 +179,10 @@ final class RollCall implements AutoCloseable {
     CompletableFuture<Boolean> majority = atLeast((followers.size() + 1) / 2, answers);
     CompletableFuture<Boolean> all = atLeast(followers.size(), answers);
     var unusedReport =
-        all.thenAccept(
-            confirmed ->
-                timeouts.ifPresent(
-                    it ->
-                        it.onRollCall(
-                            term,
-                            members.getLogEntryIndex(),
-                            confirmed && quiet.containsAll(followers))));
+        all.thenAccept(confirmed ->
+            timeouts.ifPresent(it ->
+                it.onRollCall(
+                    term, members.getLogEntryIndex(), confirmed && quiet.containsAll(followers))));
     for (Waiter waiter : waiters) {
       var unused = (waiter.repeated.isPresent() ? all : majority).thenAccept(waiter.done::complete);
     }
@@ -249,12 +245,11 @@ final class RollCall implements AutoCloseable {
     AtomicInteger untilFalse = new AtomicInteger(answers.size() - needed + 1);
     for (CompletableFuture<Boolean> answer : answers) {
       var unused =
-          answer.thenAccept(
-              yes -> {
-                if ((yes ? untilTrue : untilFalse).decrementAndGet() == 0) {
-                  result.complete(yes);
-                }
-              });
+          answer.thenAccept(yes -> {
+            if ((yes ? untilTrue : untilFalse).decrementAndGet() == 0) {
+              result.complete(yes);
+            }
+          });
     }
     return result;
   }

@@ -121,16 +121,15 @@ final class ServerConnection implements AutoCloseable {
     var unused =
         answer
             .orTimeout(timeout.plus(held).toNanos(), TimeUnit.NANOSECONDS)
-            .whenComplete(
-                (frame, failure) -> {
-                  pending.remove(id);
-                  unsent.remove(id);
-                  if (failure instanceof TimeoutException
-                      && !isGreeting()
-                      && patience.onTimeout(began, System.nanoTime())) {
-                    end(new IOException("it does not answer"));
-                  }
-                });
+            .whenComplete((frame, failure) -> {
+              pending.remove(id);
+              unsent.remove(id);
+              if (failure instanceof TimeoutException
+                  && !isGreeting()
+                  && patience.onTimeout(began, System.nanoTime())) {
+                end(new IOException("it does not answer"));
+              }
+            });
     if (end == null) {
       write(id, new Frame(id, kind, group, body).encode());
     } else {

@@ -168,13 +168,12 @@ final class SharedPort implements ServerInterceptor, AutoCloseable {
       listener.fireChannelRead(context.channel());
       context
           .executor()
-          .execute(
-              () -> {
-                if (!context.isRemoved()) {
-                  context.pipeline().remove(this);
-                  context.channel().config().setAutoRead(true);
-                }
-              });
+          .execute(() -> {
+            if (!context.isRemoved()) {
+              context.pipeline().remove(this);
+              context.channel().config().setAutoRead(true);
+            }
+          });
     }
 
     /** The decoder would read on while the connection waits for gRPC. */

@@ -36,13 +36,12 @@ record Standing(UUID cluster, boolean hasMachines, List<UUID> setAside) {
 
   static byte[] question(Optional<Caller> caller) {
     ByteBuffer out = ByteBuffer.allocate(1 + ID_BYTES + Command.MAX_BYTES).put(VERSION);
-    caller.ifPresent(
-        it -> {
-          putId(out, it.id());
-          Command.putName(out, "host", it.host().id(), 1);
-          Command.putName(out, "host", it.host().host(), 1);
-          out.putShort((short) it.host().port());
-        });
+    caller.ifPresent(it -> {
+      putId(out, it.id());
+      Command.putName(out, "host", it.host().id(), 1);
+      Command.putName(out, "host", it.host().host(), 1);
+      out.putShort((short) it.host().port());
+    });
     return Arrays.copyOf(out.array(), out.position());
   }
 

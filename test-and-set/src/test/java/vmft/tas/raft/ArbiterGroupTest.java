@@ -33,11 +33,10 @@ class ArbiterGroupTest {
   @Test
   void survivesHostileText() {
     HostileInput.from(THREE, "cluster:53b1fd53-5ad5-4b6a-8a7e-9b5c0d1d0e10")
-        .feedTextTo(
-            text -> {
-              ArbiterGroup group = ArbiterGroup.parse(text);
-              assertThat(ArbiterGroup.parse(group.toString())).isEqualTo(group);
-            });
+        .feedTextTo(text -> {
+          ArbiterGroup group = ArbiterGroup.parse(text);
+          assertThat(ArbiterGroup.parse(group.toString())).isEqualTo(group);
+        });
   }
 
   @Test

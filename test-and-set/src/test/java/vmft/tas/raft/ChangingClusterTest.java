@@ -115,13 +115,12 @@ class ChangingClusterTest {
 
   private void awaitMembers(String... names) {
     for (String host : running.keySet()) {
-      await(
-          () ->
-              Hosts.read(certs(host)).orElseThrow().members().stream()
-                  .map(Host::name)
-                  .sorted()
-                  .toList()
-                  .equals(Arrays.asList(names)));
+      await(() ->
+          Hosts.read(certs(host)).orElseThrow().members().stream()
+              .map(Host::name)
+              .sorted()
+              .toList()
+              .equals(Arrays.asList(names)));
     }
   }
 

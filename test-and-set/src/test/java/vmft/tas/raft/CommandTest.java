@@ -91,14 +91,13 @@ class CommandTest {
     byte[] valid = Command.Probe.create().encodeRequest();
     HostileInput.from(valid)
         .refusedWith(MalformedCommandException.class)
-        .feedTo(
-            bytes -> {
-              try {
-                Command.decodeRequest(bytes);
-              } catch (SecurityException e) {
-                assertThat(e).hasMessageNotContaining("\n");
-              }
-            });
+        .feedTo(bytes -> {
+          try {
+            Command.decodeRequest(bytes);
+          } catch (SecurityException e) {
+            assertThat(e).hasMessageNotContaining("\n");
+          }
+        });
   }
 
   @Test

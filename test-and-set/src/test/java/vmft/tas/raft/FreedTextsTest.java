@@ -36,10 +36,8 @@ class FreedTextsTest {
   /** One for each character. */
   private static List<Claim> parts(String text) {
     return Stream.iterate(0, at -> at < text.length(), at -> at + 1)
-        .map(
-            at ->
-                new Claim(
-                    new Term(Texts.from(Texts.digest(text)) + at, 1), text.substring(at, at + 1)))
+        .map(at ->
+            new Claim(new Term(Texts.from(Texts.digest(text)) + at, 1), text.substring(at, at + 1)))
         .toList();
   }
 

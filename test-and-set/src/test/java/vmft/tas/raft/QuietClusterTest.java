@@ -284,11 +284,10 @@ class QuietClusterTest {
       while (server.isQuiet() || applied() == before) {
         if (change.isDone()) { // Ratis gives the absent host up
           FutureTask<Void> attempt =
-              new FutureTask<>(
-                  () -> {
-                    hosts.change(leader, members);
-                    return null;
-                  });
+              new FutureTask<>(() -> {
+                hosts.change(leader, members);
+                return null;
+              });
           new Thread(attempt).start();
           change = attempt;
         }

@@ -178,14 +178,13 @@ class TermTableTest {
     byte[] intact = table.encode();
     HostileInput.from(Arrays.copyOf(intact, intact.length - Integer.BYTES))
         .refusedWith(MalformedCommandException.class)
-        .feedTo(
-            content -> {
-              CRC32C crc = new CRC32C();
-              crc.update(content);
-              ByteBuffer snapshot = ByteBuffer.allocate(content.length + Integer.BYTES);
-              snapshot.put(content).putInt((int) crc.getValue()).flip();
-              TermTable.decode(snapshot).encode();
-            });
+        .feedTo(content -> {
+          CRC32C crc = new CRC32C();
+          crc.update(content);
+          ByteBuffer snapshot = ByteBuffer.allocate(content.length + Integer.BYTES);
+          snapshot.put(content).putInt((int) crc.getValue()).flip();
+          TermTable.decode(snapshot).encode();
+        });
   }
 
   @Test

@@ -185,12 +185,11 @@ final class Leeway {
   }
 
   private void keepUndefinedCodes() {
-    CONDITION_CODES.forEach(
-        (flag, bit) -> {
-          if ((instruction.getRflagsUndefined() & flag) != 0) {
-            replace(Reg.FSW.ordinal(), bit, before.get(Reg.FSW));
-          }
-        });
+    CONDITION_CODES.forEach((flag, bit) -> {
+      if ((instruction.getRflagsUndefined() & flag) != 0) {
+        replace(Reg.FSW.ordinal(), bit, before.get(Reg.FSW));
+      }
+    });
   }
 
   private boolean keeps(Reg register) {

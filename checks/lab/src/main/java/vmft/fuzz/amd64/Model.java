@@ -72,13 +72,12 @@ final class Model {
   /** The instructions for kernels, and for programs that look at the system. */
   static final int[] PRIVILEGED =
       IntStream.of(ALL)
-          .filter(
-              code ->
-                  SYSTEM.get(code)
-                      || Code.isPrivileged(code) && hasOnly(code, GENERAL_FEATURES::get)
-                      || Code.toOpCode(code)
-                          .toInstructionString()
-                          .matches("SYS.*|(RD|WR)(MSR|TSCP?|.SBASE.*)|XSETBV"))
+          .filter(code ->
+              SYSTEM.get(code)
+                  || Code.isPrivileged(code) && hasOnly(code, GENERAL_FEATURES::get)
+                  || Code.toOpCode(code)
+                      .toInstructionString()
+                      .matches("SYS.*|(RD|WR)(MSR|TSCP?|.SBASE.*)|XSETBV"))
           .toArray();
 
   private Model() {}

@@ -204,13 +204,12 @@ final class Variants implements AutoCloseable {
     StringBuilder lines = new StringBuilder();
     Map<String, String> other = b.listing();
     a.listing()
-        .forEach(
-            (name, value) -> {
-              if (!value.equals(other.get(name))) {
-                String earlier = before == null ? "" : "; was " + before.listing().get(name);
-                lines.append("  %s: %s, %s%s\n".formatted(name, value, other.get(name), earlier));
-              }
-            });
+        .forEach((name, value) -> {
+          if (!value.equals(other.get(name))) {
+            String earlier = before == null ? "" : "; was " + before.listing().get(name);
+            lines.append("  %s: %s, %s%s\n".formatted(name, value, other.get(name), earlier));
+          }
+        });
     return lines.isEmpty() ? "  unused bits of the state\n" : lines.toString();
   }
 

@@ -48,9 +48,8 @@ final class Waivers {
     return Arrays.stream(Rule.values())
         .filter(
             it -> comparisons >= ENOUGH && 1000 * counts[it.ordinal()] > it.perMille * comparisons)
-        .map(
-            it ->
-                "%s, expected at most %d".formatted(describe(it), it.perMille * comparisons / 1000))
+        .map(it ->
+            "%s, expected at most %d".formatted(describe(it), it.perMille * comparisons / 1000))
         .toList();
   }
 

@@ -57,13 +57,12 @@ final class Datagrams {
   /** Each attempt has its own socket, which no late answer to an earlier one reaches. */
   private static void ask(Client client, InetSocketAddress server, byte[] request, Payload answer)
       throws IOException, InterruptedException {
-    client.despiteLoss(
-        () -> {
-          DatagramSocket socket = client.own(new DatagramSocket());
-          socket.send(new DatagramPacket(request, request.length, server));
-          SocketAddress sender = receive(socket, answer);
-          Conversation.requireEqual(server.toString(), sender.toString());
-        });
+    client.despiteLoss(() -> {
+      DatagramSocket socket = client.own(new DatagramSocket());
+      socket.send(new DatagramPacket(request, request.length, server));
+      SocketAddress sender = receive(socket, answer);
+      Conversation.requireEqual(server.toString(), sender.toString());
+    });
   }
 
   /** Returns the sender. */
@@ -82,17 +81,16 @@ final class Datagrams {
   /** The server sends a datagram of each size, and gets one back. */
   static void ownDatagrams(Client client) throws IOException, InterruptedException {
     for (Payload payload : eachSize(client)) {
-      client.despiteLoss(
-          () -> {
-            try (Conversation server = client.connect()) {
-              DatagramSocket collector = client.own(new DatagramSocket());
-              SocketAddress sender = collect(server, collector, payload);
-              Payload answer = payload.next();
-              collector.send(new DatagramPacket(answer.bytes(), answer.size(), sender));
-              server.order("expect_datagram %s %d", answer, Client.DATAGRAM_TIMEOUT_MILLIS);
-              expectAnswer(server, "ok");
-            }
-          });
+      client.despiteLoss(() -> {
+        try (Conversation server = client.connect()) {
+          DatagramSocket collector = client.own(new DatagramSocket());
+          SocketAddress sender = collect(server, collector, payload);
+          Payload answer = payload.next();
+          collector.send(new DatagramPacket(answer.bytes(), answer.size(), sender));
+          server.order("expect_datagram %s %d", answer, Client.DATAGRAM_TIMEOUT_MILLIS);
+          expectAnswer(server, "ok");
+        }
+      });
     }
   }
 
@@ -143,12 +141,11 @@ final class Datagrams {
   /** The server asks the resolver of its C library. */
   static void lookUp(Client client, NameServer.Name name) throws IOException, InterruptedException {
     Conversation server = client.connect();
-    client.despiteLoss(
-        () -> {
-          server.order("look_up %s.%d.test.", name, client.random.nextInt(Integer.MAX_VALUE));
-          expectAnswer(
-              server, name.addresses().isEmpty() ? "unknown" : String.join(" ", name.addresses()));
-        });
+    client.despiteLoss(() -> {
+      server.order("look_up %s.%d.test.", name, client.random.nextInt(Integer.MAX_VALUE));
+      expectAnswer(
+          server, name.addresses().isEmpty() ? "unknown" : String.join(" ", name.addresses()));
+    });
   }
 
   private static void expectAnswer(Conversation server, String wanted) throws IOException {

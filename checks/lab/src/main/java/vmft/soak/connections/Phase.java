@@ -100,12 +100,11 @@ final class Phase {
     Map<String, Long> pauses = new TreeMap<>();
     Await.until(
         () -> {
-          progress.forEach(
-              (stream, last) -> {
-                if (last > start) {
-                  pauses.putIfAbsent(stream, (last - start) / 1_000_000);
-                }
-              });
+          progress.forEach((stream, last) -> {
+            if (last > start) {
+              pauses.putIfAbsent(stream, (last - start) / 1_000_000);
+            }
+          });
           return pauses.keySet().containsAll(progress.keySet());
         },
         patience().multipliedBy(2),

@@ -179,11 +179,10 @@ public final class Suite {
   private void inTurns(String outcome, Turn turn) throws IOException, InterruptedException {
     try (Tasks turns = new Tasks(BUSY_TARGETS)) {
       for (Target target : targets) {
-        turns.start(
-            () -> {
-              turn.take(target);
-              report(target.name() + " " + outcome);
-            });
+        turns.start(() -> {
+          turn.take(target);
+          report(target.name() + " " + outcome);
+        });
       }
       turns.await();
     }

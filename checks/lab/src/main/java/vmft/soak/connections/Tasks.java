@@ -36,11 +36,10 @@ final class Tasks implements AutoCloseable {
   void start(Action action) {
     running++;
     Future<Void> unused =
-        results.submit(
-            () -> {
-              action.run();
-              return null;
-            });
+        results.submit(() -> {
+          action.run();
+          return null;
+        });
   }
 
   /** Waits for all actions, or throws the first failure. */

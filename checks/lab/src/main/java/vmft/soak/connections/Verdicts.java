@@ -67,14 +67,13 @@ final class Verdicts {
 
   synchronized Proof proof() {
     Proof proof = new Proof();
-    passes.forEach(
-        (claim, runs) ->
-            proof.checkNo(
-                failures.getOrDefault(claim, Map.of()).entrySet().stream()
-                    .map(it -> it.getKey() + ": " + it.getValue())
-                    .collect(Collectors.joining("; ")),
-                claim,
-                runs + " runs"));
+    passes.forEach((claim, runs) ->
+        proof.checkNo(
+            failures.getOrDefault(claim, Map.of()).entrySet().stream()
+                .map(it -> it.getKey() + ": " + it.getValue())
+                .collect(Collectors.joining("; ")),
+            claim,
+            runs + " runs"));
     return proof;
   }
 

@@ -159,11 +159,8 @@ final class Adviser {
 
   private boolean hasUsableCopy(Node node) {
     return world.folder(node, name).kept().stream()
-        .anyMatch(
-            it ->
-                it.blueprint().storage() == Storage.COPIES
-                    ? it.disk().isPresent()
-                    : it.hasMemory());
+        .anyMatch(it ->
+            it.blueprint().storage() == Storage.COPIES ? it.disk().isPresent() : it.hasMemory());
   }
 
   // ---- reading ---------------------------------------------------------------------------------

@@ -63,13 +63,12 @@ final class CommandProcess extends Task implements MachineCommand.Inputs, Servic
     return services
         .makeWayFor(typed, true)
         .then(request -> command.up(request, !typed.detach()))
-        .map(
-            change -> {
-              if (!typed.detach()) {
-                var unused = new ReplicaProcess(world, node, folder.location(), true).start();
-              }
-              return change;
-            });
+        .map(change -> {
+          if (!typed.detach()) {
+            var unused = new ReplicaProcess(world, node, folder.location(), true).start();
+          }
+          return change;
+        });
   }
 
   static CommandProcess stop(World world, Node node, String machine) {

@@ -124,12 +124,11 @@ final class ConfirmedData {
   Set<String> memoryOnDisks() {
     Set<String> ids = new HashSet<>();
     truth.members().forEach(it -> ids.addAll(it.memoryIds()));
-    originals.forEach(
-        (copy, store) -> {
-          if (ids.contains(store)) {
-            ids.add(copy);
-          }
-        });
+    originals.forEach((copy, store) -> {
+      if (ids.contains(store)) {
+        ids.add(copy);
+      }
+    });
     return ids;
   }
 

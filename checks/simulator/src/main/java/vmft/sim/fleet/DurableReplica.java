@@ -432,14 +432,13 @@ final class DurableReplica extends SimReplica {
     Promise<Optional<String>> obstacle = new Promise<>();
     Consumer<Optional<Objection>> answer =
         it -> process.after(0, () -> obstacle.complete(it.map(String::valueOf)));
-    deposit(
-        (to, now) -> {
-          if (to instanceof LiveReplica live && kind == Kind.FAILOVER) {
-            live.handOver(answer);
-          } else if (to instanceof LiveReplica live && live.state() == ReplicaState.PRIMARY) {
-            live.dropBackups(answer);
-          }
-        });
+    deposit((to, now) -> {
+      if (to instanceof LiveReplica live && kind == Kind.FAILOVER) {
+        live.handOver(answer);
+      } else if (to instanceof LiveReplica live && live.state() == ReplicaState.PRIMARY) {
+        live.dropBackups(answer);
+      }
+    });
     return obstacle;
   }
 
@@ -450,27 +449,25 @@ final class DurableReplica extends SimReplica {
 
   @Override
   void dismiss(ReplicaId backup) {
-    deposit(
-        (to, now) -> {
-          if (to instanceof LiveReplica live) {
-            live.dismiss(backup, objection -> {});
-          }
-        });
+    deposit((to, now) -> {
+      if (to instanceof LiveReplica live) {
+        live.dismiss(backup, objection -> {});
+      }
+    });
   }
 
   @Override
   public Promise<Boolean> save(boolean inStore) {
     Promise<Boolean> ended = new Promise<>();
-    deposit(
-        (to, now) -> {
-          if (to instanceof LiveReplica live
-              && live.mayShutDown()
-              && (inStore ? saveInStore(live, now) : live.save(0, this::saveInFile))) {
-            Optional.ofNullable(disk).ifPresent(it -> it.blocks.flush());
-            finish(ReplicaState.HALTED);
-          }
-          process.after(0, () -> ended.complete(!isAlive()));
-        });
+    deposit((to, now) -> {
+      if (to instanceof LiveReplica live
+          && live.mayShutDown()
+          && (inStore ? saveInStore(live, now) : live.save(0, this::saveInFile))) {
+        Optional.ofNullable(disk).ifPresent(it -> it.blocks.flush());
+        finish(ReplicaState.HALTED);
+      }
+      process.after(0, () -> ended.complete(!isAlive()));
+    });
     return ended;
   }
 
@@ -518,11 +515,10 @@ final class DurableReplica extends SimReplica {
   public Promise<Void> onStoreLapsed() {
     world.log.count(Figure.LAPSES);
     Promise<Void> done = new Promise<>();
-    deposit(
-        (to, now) -> {
-          to.onStoreLapsed(now);
-          process.after(0, () -> done.complete(null));
-        });
+    deposit((to, now) -> {
+      to.onStoreLapsed(now);
+      process.after(0, () -> done.complete(null));
+    });
     return done;
   }
 }

@@ -263,10 +263,8 @@ final class Folder implements MachineFiles {
 
   boolean hasMemory(Set<String> ids) {
     return lives.values().stream()
-        .anyMatch(
-            life ->
-                ids.stream()
-                    .anyMatch(id -> life.saved.containsKey(id) || life.stores.containsKey(id)));
+        .anyMatch(life ->
+            ids.stream().anyMatch(id -> life.saved.containsKey(id) || life.stores.containsKey(id)));
   }
 
   /** What {@code vmft copies} shows the operator. */

@@ -137,11 +137,10 @@ final class HostFaults {
   private void crashInWrite(Node node, Runnable fault) {
     node.fuse = 1 + random.below(25);
     node.crash =
-        new Node.Crash(
-            () -> {
-              world.disturbedAt = world.now();
-              fault.run();
-            });
+        new Node.Crash(() -> {
+          world.disturbedAt = world.now();
+          fault.run();
+        });
   }
 
   /** All replicas die, and the power fails while this host recovers. */
@@ -359,15 +358,12 @@ final class HostFaults {
   boolean areOver() {
     return world.givenUp.isEmpty()
         && world.nodes.stream()
-            .allMatch(
-                node ->
-                    node.votes()
-                        && node.unmounted == null
-                        && !node.shuttingDown
-                        && node.tasks.stream()
-                            .allMatch(
-                                it ->
-                                    it.runs()
-                                        && !(it instanceof ReplicaProcess a && a.shuttingDown)));
+            .allMatch(node ->
+                node.votes()
+                    && node.unmounted == null
+                    && !node.shuttingDown
+                    && node.tasks.stream()
+                        .allMatch(it ->
+                            it.runs() && !(it instanceof ReplicaProcess a && a.shuttingDown)));
   }
 }

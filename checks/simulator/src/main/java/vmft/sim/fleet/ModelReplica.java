@@ -105,14 +105,13 @@ final class ModelReplica extends SimReplica {
   private void tellMembers() {
     Stream.concat(backups.stream(), Stream.ofNullable(newcomer))
         .filter(this::isPairedWith)
-        .forEach(
-            backup -> {
-              ((ModelReplica) backup).sibling = backupBesides(backup);
-              if (backup.term != term) {
-                backup.term = term;
-                backup.become(backup.state);
-              }
-            });
+        .forEach(backup -> {
+          ((ModelReplica) backup).sibling = backupBesides(backup);
+          if (backup.term != term) {
+            backup.term = term;
+            backup.become(backup.state);
+          }
+        });
   }
 
   private void tick() {

@@ -129,9 +129,8 @@ final class Operators {
 
   private static boolean runsUp(Node node, Truth truth) {
     return node.tasks.stream()
-        .anyMatch(
-            it ->
-                it instanceof ReplicaProcess process && process.invited && process.truth == truth);
+        .anyMatch(it ->
+            it instanceof ReplicaProcess process && process.invited && process.truth == truth);
   }
 
   private Optional<CommandProcess> plainUp(Node node, String name) {
@@ -199,11 +198,10 @@ final class Operators {
       later(() -> anyUp(name, true, Map.of()));
     } else if (kind < 20) {
       stop(name);
-      later(
-          () -> {
-            remove(name, true);
-            later(() -> anyUp(name, false, Map.of()));
-          });
+      later(() -> {
+        remove(name, true);
+        later(() -> anyUp(name, false, Map.of()));
+      });
     } else if (kind < 26) {
       Map<Setting, String> same = Map.of(Setting.PUBLISH, port(names.size()));
       anyUp(name, true, same);
@@ -262,13 +260,9 @@ final class Operators {
       case 1, 2 -> on(node -> CommandProcess.start(world, node, name));
       case 3 -> remove(name, random.chance(50));
       case 6 ->
-          on(
-              node ->
-                  CommandProcess.recover(
-                      world,
-                      node,
-                      name,
-                      new Adoption.Request(anyCopy(node, name), random.chance(30))));
+          on(node ->
+              CommandProcess.recover(
+                  world, node, name, new Adoption.Request(anyCopy(node, name), random.chance(30))));
       case 4, 5 -> on(node -> plainUp(node, name));
       default -> anyUp(name, random.chance(80), Map.of());
     }
@@ -299,12 +293,11 @@ final class Operators {
     }
     boolean detach = random.chance(50);
     boolean memory = anew && random.chance(50);
-    on(
-        node ->
-            CommandProcess.up(
-                world,
-                node,
-                name,
-                request(node, given, detach, anew, memory, disks).withBackups(anyBackups())));
+    on(node ->
+        CommandProcess.up(
+            world,
+            node,
+            name,
+            request(node, given, detach, anew, memory, disks).withBackups(anyBackups())));
   }
 }

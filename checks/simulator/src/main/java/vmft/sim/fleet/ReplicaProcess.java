@@ -82,11 +82,10 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   @Override
   public Promise<Boolean> standBy(HostAndPort live, Blueprint blueprint, boolean hasGuest) {
     return status(live, PATIENCE)
-        .then(
-            report ->
-                run(() -> folder.addGuest(blueprint))
-                    .then(done -> delay(Duration.ofSeconds(1)))
-                    .map(over -> report.status().isProtected()));
+        .then(report ->
+            run(() -> folder.addGuest(blueprint))
+                .then(done -> delay(Duration.ofSeconds(1)))
+                .map(over -> report.status().isProtected()));
   }
 
   @Override

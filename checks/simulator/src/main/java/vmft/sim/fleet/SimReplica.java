@@ -114,16 +114,15 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
         .then(over -> process.run(this::load))
         .then(over -> process.afterMillis(1, 500))
         .then(over -> begin())
-        .then(
-            begun -> {
-              if (!begun) {
-                state = ReplicaState.HALTED;
-                close();
-                return Promise.failed(new IOException("another host was first"));
-              }
-              onStarted();
-              return ended;
-            });
+        .then(begun -> {
+          if (!begun) {
+            state = ReplicaState.HALTED;
+            close();
+            return Promise.failed(new IOException("another host was first"));
+          }
+          onStarted();
+          return ended;
+        });
   }
 
   final void load() throws IOException {
@@ -143,14 +142,13 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
     }
     return lifecycle
         .claimStart(claimant())
-        .map(
-            won -> {
-              if (won) {
-                term = lifecycle.seen().machine().term() + 1;
-                goLive();
-              }
-              return won;
-            });
+        .map(won -> {
+          if (won) {
+            term = lifecycle.seen().machine().term() + 1;
+            goLive();
+          }
+          return won;
+        });
   }
 
   private boolean joinAt(HostAndPort live) throws IOException {

@@ -128,9 +128,7 @@ record SpareTrial(World world, HostFaults faults) {
 
   private static boolean namesAny(String line, List<Node> hosts) {
     return hosts.stream()
-        .anyMatch(
-            it ->
-                line.matches(
-                    ".*\\b%s (lacks room|has no card|has a replica that).*".formatted(it)));
+        .anyMatch(it ->
+            line.matches(".*\\b%s (lacks room|has no card|has a replica that).*".formatted(it)));
   }
 }

@@ -96,13 +96,12 @@ final class VolumePair {
 
   private void open(SimCopy copy) throws IOException {
     SimCopy partner = copy == live ? other : live;
-    copy.open(
-        (range, taker) -> {
-          if (partner.hasPower) {
-            var unused = taker.test(partner.image.copy(range.offset(), range.length()));
-          }
-          return partner.hasPower;
-        });
+    copy.open((range, taker) -> {
+      if (partner.hasPower) {
+        var unused = taker.test(partner.image.copy(range.offset(), range.length()));
+      }
+      return partner.hasPower;
+    });
   }
 
   /** The machine starts from a current copy. An operator accepts one that is partly restored. */
@@ -156,12 +155,11 @@ final class VolumePair {
       image.flush();
     } else if (request.data == null) {
       ByteBuffer found = ByteBuffer.allocate(request.length);
-      guarded(
-          () -> {
-            if (!image.readAtOnce(request.offset, found)) {
-              image.read(request.offset, found);
-            }
-          });
+      guarded(() -> {
+        if (!image.readAtOnce(request.offset, found)) {
+          image.read(request.offset, found);
+        }
+      });
       if (copy == live || otherIsCurrent) {
         checker.onRead(copy, request.offset, found.array());
       }

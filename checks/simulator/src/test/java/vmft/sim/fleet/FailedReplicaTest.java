@@ -56,10 +56,9 @@ class FailedReplicaTest {
     world.runFor(60 * SECOND);
 
     assertThat(nodes)
-        .allSatisfy(
-            it ->
-                assertThat(new Status(world).sentence(NAME, it))
-                    .contains("b has a replica that ended with: the address is in no network"));
+        .allSatisfy(it ->
+            assertThat(new Status(world).sentence(NAME, it))
+                .contains("b has a replica that ended with: the address is in no network"));
 
     nodes.get(1).equipment.restore();
     world.runFor(60 * SECOND);

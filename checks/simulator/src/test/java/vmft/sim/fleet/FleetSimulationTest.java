@@ -406,12 +406,11 @@ class FleetSimulationTest {
   private static void assertFinds(String invariant, long first, Bugs bug) {
     OptionalLong found =
         LongStream.range(first, first + SEARCH)
-            .filter(
-                seed ->
-                    FleetSimulation.run(seed, Focus.FLEET, bug, null)
-                        .violation()
-                        .orElse("")
-                        .startsWith(invariant))
+            .filter(seed ->
+                FleetSimulation.run(seed, Focus.FLEET, bug, null)
+                    .violation()
+                    .orElse("")
+                    .startsWith(invariant))
             .findFirst();
 
     assertThat(found).as(invariant).isPresent();

@@ -85,18 +85,17 @@ public final class ConsoleClient implements AutoCloseable {
 
   /** Attaches to these replicas from now on, for a machine that has got a new backup. */
   public void follow(List<InetSocketAddress> present) {
-    thread.execute(
-        () -> {
-          Set<InetSocketAddress> missing = new LinkedHashSet<>(present);
-          for (ReconnectingClient replica : List.copyOf(followed)) {
-            if (!missing.remove(replica.server())) {
-              followed.remove(replica);
-              replica.close();
-              session.onDisconnected(replicas.indexOf(replica));
-            }
-          }
-          missing.forEach(address -> add(address).connect());
-        });
+    thread.execute(() -> {
+      Set<InetSocketAddress> missing = new LinkedHashSet<>(present);
+      for (ReconnectingClient replica : List.copyOf(followed)) {
+        if (!missing.remove(replica.server())) {
+          followed.remove(replica);
+          replica.close();
+          session.onDisconnected(replicas.indexOf(replica));
+        }
+      }
+      missing.forEach(address -> add(address).connect());
+    });
   }
 
   private ReconnectingClient add(InetSocketAddress address) {
@@ -120,12 +119,11 @@ public final class ConsoleClient implements AutoCloseable {
 
   /** Sends these bytes to the machine as soon as it is live and has room for them. */
   public void type(byte[] bytes) {
-    thread.execute(
-        () -> {
-          session.onTyped(bytes);
-          reportAccepted();
-          sendInput();
-        });
+    thread.execute(() -> {
+      session.onTyped(bytes);
+      reportAccepted();
+      sendInput();
+    });
   }
 
   private void reportAccepted() {
@@ -139,9 +137,8 @@ public final class ConsoleClient implements AutoCloseable {
   private void sendInput() {
     session
         .live()
-        .ifPresent(
-            live ->
-                session.nextInput().ifPresent(input -> replicas.get(live).send(input.encode())));
+        .ifPresent(live ->
+            session.nextInput().ifPresent(input -> replicas.get(live).send(input.encode())));
   }
 
   @Override

@@ -111,11 +111,10 @@ public final class ConsoleServer implements AutoCloseable {
 
   /** The machine has taken input, or the replica's role has changed. */
   public void changed(ConsoleState newState) {
-    thread.execute(
-        () -> {
-          state = newState;
-          updateAll();
-        });
+    thread.execute(() -> {
+      state = newState;
+      updateAll();
+    });
   }
 
   private void updateAll() {
@@ -129,11 +128,10 @@ public final class ConsoleServer implements AutoCloseable {
       return;
     }
     listener.close().awaitUninterruptibly();
-    thread.execute(
-        () -> {
-          closing = true;
-          updateAll();
-        });
+    thread.execute(() -> {
+      closing = true;
+      updateAll();
+    });
     connections.newCloseFuture().awaitUninterruptibly(FLUSH_MILLIS, TimeUnit.MILLISECONDS);
     Sockets.stop(thread);
   }

@@ -39,13 +39,12 @@ public record HostRoutes(List<Route> routes) {
     return networks()
         .filter(it -> it.to.contains(address))
         .max(Comparator.comparingInt(it -> it.to.bits()))
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "%s is in no Ethernet network of this host; %suse --publish"
-                        .formatted(
-                            address,
-                            known.isEmpty() ? "" : "choose a free address in " + known + ", or ")));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "%s is in no Ethernet network of this host; %suse --publish"
+                    .formatted(
+                        address,
+                        known.isEmpty() ? "" : "choose a free address in " + known + ", or ")));
   }
 
   /**

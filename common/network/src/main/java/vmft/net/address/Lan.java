@@ -51,14 +51,11 @@ public record Lan(
   private static <T> List<T> words(String text, Function<String, Optional<T>> parser) {
     return Stream.of(text.split(" "))
         .filter(it -> !it.isEmpty())
-        .map(
-            it ->
-                parser
-                    .apply(it)
-                    .orElseThrow(
-                        () ->
-                            new IllegalArgumentException(
-                                "expected an address, found '" + it + "'")))
+        .map(it ->
+            parser
+                .apply(it)
+                .orElseThrow(
+                    () -> new IllegalArgumentException("expected an address, found '" + it + "'")))
         .toList();
   }
 

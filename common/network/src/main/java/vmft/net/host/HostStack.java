@@ -150,9 +150,8 @@ public final class HostStack {
   /** Handles a frame from the link without blocking. Invalid frames are ignored. */
   public void deliver(byte[] bytes) {
     EthernetFrame.parse(bytes)
-        .filter(
-            frame ->
-                frame.destination().equals(mac) || frame.destination().equals(MacAddress.BROADCAST))
+        .filter(frame ->
+            frame.destination().equals(mac) || frame.destination().equals(MacAddress.BROADCAST))
         .ifPresent(this::onFrame);
   }
 
@@ -185,13 +184,12 @@ public final class HostStack {
 
   private void onPacket(Ipv4Packet packet, MacAddress from) {
     UdpDatagram.parse(packet)
-        .ifPresent(
-            datagram -> {
-              UdpSocket socket = sockets.get(datagram.destinationPort());
-              if (socket != null) {
-                socket.deposit(packet.source(), datagram);
-              }
-            });
+        .ifPresent(datagram -> {
+          UdpSocket socket = sockets.get(datagram.destinationPort());
+          if (socket != null) {
+            socket.deposit(packet.source(), datagram);
+          }
+        });
     IcmpEcho.parse(packet).ifPresent(echo -> onEcho(echo, packet.source(), from));
   }
 

@@ -89,11 +89,10 @@ final class FrameWriter {
     try {
       connection
           .eventLoop()
-          .execute(
-              () ->
-                  connection
-                      .writeAndFlush(Unpooled.wrappedBuffer(bytes, from, length))
-                      .addListener(done -> queuedBytes.addAndGet(-length)));
+          .execute(() ->
+              connection
+                  .writeAndFlush(Unpooled.wrappedBuffer(bytes, from, length))
+                  .addListener(done -> queuedBytes.addAndGet(-length)));
     } catch (RejectedExecutionException e) {
       // The thread has ended and closed the connection.
     }

@@ -105,12 +105,11 @@ public class ReconnectingClient {
               connection.pipeline().addLast(Sockets.fewerFlushes(), codec.get(), new Connection());
             })
         .connect(address)
-        .addListener(
-            done -> {
-              if (!done.isSuccess()) {
-                retry(Sockets.describe(done.cause()));
-              }
-            });
+        .addListener(done -> {
+          if (!done.isSuccess()) {
+            retry(Sockets.describe(done.cause()));
+          }
+        });
   }
 
   private void retry(String reason) {

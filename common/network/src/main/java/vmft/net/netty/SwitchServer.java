@@ -281,12 +281,11 @@ public final class SwitchServer implements AutoCloseable {
   private void receiveTerm(Port from, byte[] frame, long nowMillis) {
     try {
       TermFrame.decode(frame)
-          .ifPresent(
-              term -> {
-                handOver(core.show(from.number(), term, nowMillis), from);
-                ports.values().forEach(Port::onTerm);
-                LOG.info("{} is the primary of {}, term {}.", from, term.machine(), term.number());
-              });
+          .ifPresent(term -> {
+            handOver(core.show(from.number(), term, nowMillis), from);
+            ports.values().forEach(Port::onTerm);
+            LOG.info("{} is the primary of {}, term {}.", from, term.machine(), term.number());
+          });
     } catch (SecurityException e) {
       LOG.warn("{} sent a term that is ignored: {}", from, e.getMessage());
     }

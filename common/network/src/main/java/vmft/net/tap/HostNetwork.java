@@ -159,12 +159,11 @@ public final class HostNetwork {
     int index = card.index();
     return dump(GET_ADDRESSES, ADDRESS_BYTES)
         .filter(it -> Linux.struct(it).getInt(4) == index)
-        .flatMap(
-            entry ->
-                ip(entry, ADDRESS_BYTES, LOCAL_ADDRESS)
-                    .or(() -> ip(entry, ADDRESS_BYTES, ADDRESS))
-                    .map(it -> new Subnet(it, entry[1] & 0xff))
-                    .stream());
+        .flatMap(entry ->
+            ip(entry, ADDRESS_BYTES, LOCAL_ADDRESS)
+                .or(() -> ip(entry, ADDRESS_BYTES, ADDRESS))
+                .map(it -> new Subnet(it, entry[1] & 0xff))
+                .stream());
   }
 
   /** The other devices that the kernel has found behind a card. */

@@ -198,12 +198,11 @@ class ConsoleServerTest {
   @Test
   void reportsPortInUse() throws Exception {
     ConsoleServer server = server();
-    assertThatThrownBy(
-            () ->
-                ConsoleServer.listen(
-                    new InetSocketAddress("127.0.0.1", server.port()),
-                    TlsSettings.LOCAL_ONLY,
-                    new ConsoleHistory()))
+    assertThatThrownBy(() ->
+            ConsoleServer.listen(
+                new InetSocketAddress("127.0.0.1", server.port()),
+                TlsSettings.LOCAL_ONLY,
+                new ConsoleHistory()))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("console: cannot listen on 127.0.0.1:" + server.port());
   }

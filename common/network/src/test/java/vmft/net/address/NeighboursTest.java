@@ -323,12 +323,11 @@ class NeighboursTest {
             Neighbours.greeting(host.mac, host.address),
             Neighbours.greeting(new MacAddress(2), ip("192.0.2.2")),
             Neighbours.greeting(new MacAddress(2), ip("2001:db8::2")))
-        .feedTo(
-            frame -> {
-              now += SharedCard.TICK_MILLIS;
-              replica.neighbours.onFrame(frame, now);
-              assertThat(replica.neighbours.onTick(Optional.empty(), now)).hasSizeLessThan(4);
-            });
+        .feedTo(frame -> {
+          now += SharedCard.TICK_MILLIS;
+          replica.neighbours.onFrame(frame, now);
+          assertThat(replica.neighbours.onTick(Optional.empty(), now)).hasSizeLessThan(4);
+        });
   }
 
   @Test

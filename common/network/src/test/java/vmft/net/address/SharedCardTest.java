@@ -191,13 +191,12 @@ class SharedCardTest {
             datagram(OWN, OF_HOST),
             announcement(OWN, new Signature(GUEST, 1)),
             announcement(ip("2001:db8::1"), null))
-        .feedTo(
-            frame -> {
-              goLive();
-              Offloads.undo(frame, 1500, it -> card.fromNetwork(it, 0));
-              card.fromGuest(frame, 0);
-              card.fromNetwork(frame.clone(), 0);
-            });
+        .feedTo(frame -> {
+          goLive();
+          Offloads.undo(frame, 1500, it -> card.fromNetwork(it, 0));
+          card.fromGuest(frame, 0);
+          card.fromNetwork(frame.clone(), 0);
+        });
   }
 
   private void goLive() {

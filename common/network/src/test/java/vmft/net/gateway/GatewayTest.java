@@ -302,16 +302,14 @@ class GatewayTest {
   })
   void portThatCannotBeOpenedGetsOneLine(String port, String reason) {
     List<Publication> ports = List.of(Publication.parse(port));
-    assertThatThrownBy(
-            () ->
-                network.onHosts(
-                    () ->
-                        new Gateway(
-                            ports,
-                            GatewayUplink.Site.everyHost(Duration.ZERO),
-                            new NameServers(resolvConf),
-                            frame -> {},
-                            note -> {})))
+    assertThatThrownBy(() ->
+            network.onHosts(() ->
+                new Gateway(
+                    ports,
+                    GatewayUplink.Site.everyHost(Duration.ZERO),
+                    new NameServers(resolvConf),
+                    frame -> {},
+                    note -> {})))
         .hasMessageStartingWith("cannot publish " + reason)
         .hasMessageNotContaining("\n");
   }
@@ -329,14 +327,13 @@ class GatewayTest {
 
   private Ends connectFrom(String address, int port) throws Exception {
     Socket client =
-        network.onHosts(
-            () -> {
-              Socket socket = new Socket();
-              socket.setReuseAddress(true);
-              socket.bind(new InetSocketAddress(address, 20_000));
-              socket.connect(new InetSocketAddress(address, port));
-              return socket;
-            });
+        network.onHosts(() -> {
+          Socket socket = new Socket();
+          socket.setReuseAddress(true);
+          socket.bind(new InetSocketAddress(address, 20_000));
+          socket.connect(new InetSocketAddress(address, port));
+          return socket;
+        });
     return new Ends(network.inGuest(server::accept), client);
   }
 
@@ -358,12 +355,11 @@ class GatewayTest {
   }
 
   private Future<?> sendAndClose(Socket socket, byte[] data) {
-    return threads.submit(
-        () -> {
-          socket.getOutputStream().write(data);
-          socket.shutdownOutput();
-          return null;
-        });
+    return threads.submit(() -> {
+      socket.getOutputStream().write(data);
+      socket.shutdownOutput();
+      return null;
+    });
   }
 
   private static void reset(Socket socket) throws IOException {

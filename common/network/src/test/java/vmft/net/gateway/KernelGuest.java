@@ -103,14 +103,13 @@ final class KernelGuest implements AutoCloseable {
             .map(it -> new Publication(Publication.ALL_ADDRESSES, port, PORT, it))
             .toList();
     GatewayUplink uplink =
-        onHosts(
-            () ->
-                new GatewayUplink(
-                    ports,
-                    GatewayUplink.Site.everyHost(Duration.ZERO),
-                    new NameServers(resolvConf),
-                    own,
-                    notes::add));
+        onHosts(() ->
+            new GatewayUplink(
+                ports,
+                GatewayUplink.Site.everyHost(Duration.ZERO),
+                new NameServers(resolvConf),
+                own,
+                notes::add));
     Runnable enter = hosts.entrance();
     server.open(
         machine,

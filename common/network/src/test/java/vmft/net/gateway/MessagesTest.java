@@ -48,17 +48,16 @@ class MessagesTest {
   @Test
   void damagedMessagesGetABoundedAnswerOrNone() {
     HostileInput.from(QUERY, LONGER_ANSWER, dhcp("350103 32040a00020f"))
-        .feedTo(
-            bytes -> {
-              Dhcp.answer(bytes, Dhcp.Lease.OF_GATEWAY)
-                  .ifPresent(it -> assertThat(it.payload()).hasSizeLessThan(512));
-              if (bytes.length >= DnsQuery.HEADER_BYTES) {
-                assertThat(new DnsQuery(bytes).inDomains(List.of("lan"))).hasSizeLessThan(2);
-                new DnsQuery(QUERY)
-                    .adopt(bytes)
-                    .ifPresent(it -> assertThat(it).hasSizeBetween(QUERY.length, 512));
-              }
-            });
+        .feedTo(bytes -> {
+          Dhcp.answer(bytes, Dhcp.Lease.OF_GATEWAY)
+              .ifPresent(it -> assertThat(it.payload()).hasSizeLessThan(512));
+          if (bytes.length >= DnsQuery.HEADER_BYTES) {
+            assertThat(new DnsQuery(bytes).inDomains(List.of("lan"))).hasSizeLessThan(2);
+            new DnsQuery(QUERY)
+                .adopt(bytes)
+                .ifPresent(it -> assertThat(it).hasSizeBetween(QUERY.length, 512));
+          }
+        });
   }
 
   @ParameterizedTest

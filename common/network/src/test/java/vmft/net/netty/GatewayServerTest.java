@@ -54,13 +54,11 @@ class GatewayServerTest {
           Map.of("a", new InetSocketAddress(loopback, host.port()));
       replica.use(hosts);
       stranger.use(hosts);
-      await(
-          () ->
-              replica
-                  .faults()
-                  .get("a")
-                  .equals(
-                      Optional.of(new CableFault(CableFault.Kind.REFUSED, "port 80 is taken"))));
+      await(() ->
+          replica
+              .faults()
+              .get("a")
+              .equals(Optional.of(new CableFault(CableFault.Kind.REFUSED, "port 80 is taken"))));
       assertThat(replica.isConnected()).isFalse();
 
       host.open(zulu, ofZulu, Optional::empty);
@@ -94,12 +92,11 @@ class GatewayServerTest {
           () -> Optional.of("it has failed").filter(it -> probes.incrementAndGet() > 2));
       replica.use(Map.of("a", new InetSocketAddress(loopback, host.port())));
 
-      await(
-          () ->
-              replica
-                  .faults()
-                  .get("a")
-                  .equals(Optional.of(new CableFault(CableFault.Kind.REFUSED, "it has failed"))));
+      await(() ->
+          replica
+              .faults()
+              .get("a")
+              .equals(Optional.of(new CableFault(CableFault.Kind.REFUSED, "it has failed"))));
 
       assertThat(replica.isConnected()).isFalse();
     }

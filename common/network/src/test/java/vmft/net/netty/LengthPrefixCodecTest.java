@@ -21,16 +21,15 @@ class LengthPrefixCodecTest {
     stream[4 + MIN + 3] = MAX;
     HostileInput.from(stream)
         .refusedWith(DecoderException.class)
-        .feedTo(
-            bytes -> {
-              EmbeddedChannel channel = new EmbeddedChannel(new LengthPrefixCodec(MIN, MAX));
-              ByteBuf in = Unpooled.wrappedBuffer(bytes);
-              channel.writeInbound(in);
-              for (byte[] next = channel.readInbound(); next != null; ) {
-                assertThat(next).hasSizeBetween(MIN, MAX);
-                next = channel.readInbound();
-              }
-              channel.finishAndReleaseAll();
-            });
+        .feedTo(bytes -> {
+          EmbeddedChannel channel = new EmbeddedChannel(new LengthPrefixCodec(MIN, MAX));
+          ByteBuf in = Unpooled.wrappedBuffer(bytes);
+          channel.writeInbound(in);
+          for (byte[] next = channel.readInbound(); next != null; ) {
+            assertThat(next).hasSizeBetween(MIN, MAX);
+            next = channel.readInbound();
+          }
+          channel.finishAndReleaseAll();
+        });
   }
 }

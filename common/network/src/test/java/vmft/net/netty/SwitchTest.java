@@ -463,14 +463,13 @@ class SwitchTest {
     SwitchServer server = start(Optional.empty());
     InetSocketAddress nobody = server.address();
     server.close();
-    assertThatThrownBy(
-            () ->
-                AttachedHost.attach(
-                    nobody,
-                    TlsSettings.LOCAL_ONLY,
-                    CLIENT,
-                    Ipv4Address.parse("10.0.2.1"),
-                    Duration.ofMillis(30)))
+    assertThatThrownBy(() ->
+            AttachedHost.attach(
+                nobody,
+                TlsSettings.LOCAL_ONLY,
+                CLIENT,
+                Ipv4Address.parse("10.0.2.1"),
+                Duration.ofMillis(30)))
         .isInstanceOf(IOException.class)
         .hasMessageStartingWith("no switch answers at ")
         .hasMessageContaining("after 30 ms; start one with: vmft switch");

@@ -59,11 +59,10 @@ class AddressPortTest {
     Guest(int number) throws Exception {
       this.number = number;
       configure(stack, number);
-      stack.call(
-          () -> {
-            card.start(this::transmit, reason -> {});
-            return null;
-          });
+      stack.call(() -> {
+        card.start(this::transmit, reason -> {});
+        return null;
+      });
     }
 
     private void transmit(byte[] frame) {
@@ -279,12 +278,11 @@ class AddressPortTest {
         client.call(() -> IngressDrop.install(new NetworkDevice("to2"), List.of(ip(IPV4 + 50))));
     AddressPort backup = guest.replicaOn(b);
 
-    await(
-        () ->
-            backup
-                .warning()
-                .filter(it -> it.startsWith("192.0.2.50 does not answer pings"))
-                .isPresent());
+    await(() ->
+        backup
+            .warning()
+            .filter(it -> it.startsWith("192.0.2.50 does not answer pings"))
+            .isPresent());
     firewall.close(); // as the kernel does after kill -9
     await(() -> backup.warning().isEmpty());
   }
@@ -298,10 +296,8 @@ class AddressPortTest {
     assertThat(a.call(() -> HostNetwork.lanFor(Lan.of("192.0.2.50 2001:db8::50").subnets())).text())
         .startsWith("192.0.2.50/24 2001:db8::50/64;192.0.2.9 fe80::9;")
         .endsWith(";1400");
-    assertThatThrownBy(
-            () ->
-                a.call(
-                    () -> AddressPort.open(MacAddress.ZERO, Lan.of("198.51.100.1"), frame -> {})))
+    assertThatThrownBy(() ->
+            a.call(() -> AddressPort.open(MacAddress.ZERO, Lan.of("198.51.100.1"), frame -> {})))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("choose a free address in 192.0.2.0/24 or 2001:db8::/64");
   }
@@ -313,11 +309,10 @@ class AddressPortTest {
     ServerSocket server = keep(to.call(() -> new ServerSocket(0)));
     server.setSoTimeout(DEADLINE_MILLIS);
     Socket socket = keep(new Socket());
-    from.call(
-        () -> {
-          socket.connect(new InetSocketAddress(address, server.getLocalPort()), DEADLINE_MILLIS);
-          return null;
-        });
+    from.call(() -> {
+      socket.connect(new InetSocketAddress(address, server.getLocalPort()), DEADLINE_MILLIS);
+      return null;
+    });
     return new Connection(socket, keep(server.accept()));
   }
 
@@ -325,11 +320,10 @@ class AddressPortTest {
     byte[] data = new byte[300_000];
     random.nextBytes(data);
     FutureTask<Void> writer =
-        new FutureTask<>(
-            () -> {
-              from.getOutputStream().write(data);
-              return null;
-            });
+        new FutureTask<>(() -> {
+          from.getOutputStream().write(data);
+          return null;
+        });
     new Thread(writer).start();
     to.setSoTimeout(DEADLINE_MILLIS);
     assertThat(Arrays.mismatch(to.getInputStream().readNBytes(data.length), data)).isEqualTo(-1);

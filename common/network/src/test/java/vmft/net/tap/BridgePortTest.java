@@ -227,8 +227,7 @@ class BridgePortTest {
   }
 
   private static String output(NetworkNamespace where, String... command) throws Exception {
-    return where.call(
-        () ->
-            new String(new ProcessBuilder(command).start().getInputStream().readAllBytes(), UTF_8));
+    return where.call(() ->
+        new String(new ProcessBuilder(command).start().getInputStream().readAllBytes(), UTF_8));
   }
 }

@@ -66,20 +66,19 @@ class TapUplinkTest {
     HostStack guest = guest();
     uplink();
     UdpSocket service = guest.open(7000);
-    network.call(
-        () -> {
-          try (DatagramSocket socket = new DatagramSocket()) {
-            InetSocketAddress to = new InetSocketAddress(GUEST.toString(), 7000);
-            socket.send(new DatagramPacket(new byte[] {42}, 1, to));
-            UdpSocket.Received request = service.receive(DEADLINE).orElseThrow();
-            assertThat(request.from()).hasToString(HOST);
-            service.send(request.from(), request.port(), new byte[] {43}, DEADLINE);
-            DatagramPacket answer = new DatagramPacket(new byte[10], 10);
-            socket.setSoTimeout((int) DEADLINE.toMillis());
-            socket.receive(answer);
-            return assertThat(answer.getData()[0]).isEqualTo((byte) 43);
-          }
-        });
+    network.call(() -> {
+      try (DatagramSocket socket = new DatagramSocket()) {
+        InetSocketAddress to = new InetSocketAddress(GUEST.toString(), 7000);
+        socket.send(new DatagramPacket(new byte[] {42}, 1, to));
+        UdpSocket.Received request = service.receive(DEADLINE).orElseThrow();
+        assertThat(request.from()).hasToString(HOST);
+        service.send(request.from(), request.port(), new byte[] {43}, DEADLINE);
+        DatagramPacket answer = new DatagramPacket(new byte[10], 10);
+        socket.setSoTimeout((int) DEADLINE.toMillis());
+        socket.receive(answer);
+        return assertThat(answer.getData()[0]).isEqualTo((byte) 43);
+      }
+    });
     assertThat(guest.ping(Ipv4Address.parse(HOST), DEADLINE)).isPresent();
   }
 

@@ -194,12 +194,11 @@ public final class CodeCache implements Host, CodePages.Owner {
   /** Runs a writer in the area for cold code, and returns the position of what it has written. */
   private int writeApart(boolean usesWindows, Runnable action) {
     int[] range = new int[2];
-    space.writeApart(
-        () -> {
-          range[0] = x.position();
-          action.run();
-          range[1] = x.position();
-        });
+    space.writeApart(() -> {
+      range[0] = x.position();
+      action.run();
+      range[1] = x.position();
+    });
     listener.written(code.bytes(), range[0], range[1], usesWindows);
     return range[0];
   }

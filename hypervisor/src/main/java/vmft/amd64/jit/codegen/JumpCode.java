@@ -177,13 +177,12 @@ final class JumpCode {
     block.linkLater(x.jumpIf(condition), target, false);
     int notTaken = x.position();
     Flags flags = block.flags.copy();
-    block.later(
-        () -> {
-          x.bind(ended);
-          comparison.run();
-          x.jumpIf(condition ^ 1, notTaken);
-          block.leave(block.exits.add(Exit.STOP_AT, block.page.number, target, 0, 0, 0), flags);
-        });
+    block.later(() -> {
+      x.bind(ended);
+      comparison.run();
+      x.jumpIf(condition ^ 1, notTaken);
+      block.leave(block.exits.add(Exit.STOP_AT, block.page.number, target, 0, 0, 0), flags);
+    });
   }
 
   /**
@@ -209,17 +208,16 @@ final class JumpCode {
       return;
     }
     int site = x.jumpIf(condition);
-    block.later(
-        () -> {
-          x.bind(site);
-          taken.save();
-          if (isForward) {
-            e.add(Emitter.LEFT, -uncounted);
-            block.linkLater(x.jump(), target, true);
-          } else {
-            jumpAndCheck(target, uncounted, NO_CALL);
-          }
-        });
+    block.later(() -> {
+      x.bind(site);
+      taken.save();
+      if (isForward) {
+        e.add(Emitter.LEFT, -uncounted);
+        block.linkLater(x.jump(), target, true);
+      } else {
+        jumpAndCheck(target, uncounted, NO_CALL);
+      }
+    });
   }
 
   /**
@@ -251,16 +249,15 @@ final class JumpCode {
         block.exits.add(
             isFar ? Exit.LINK_FAR : Exit.LINK_BACK, block.page.number, target, 0, site, 0);
     int back = x.position();
-    block.later(
-        () -> {
-          x.bind(ended);
-          x.bind(unknown);
-          if (calls) {
-            callAndReturnTo(back);
-          }
-          x.bind(site);
-          e.exit(exit, block.stubs.leave);
-        });
+    block.later(() -> {
+      x.bind(ended);
+      x.bind(unknown);
+      if (calls) {
+        callAndReturnTo(back);
+      }
+      x.bind(site);
+      e.exit(exit, block.stubs.leave);
+    });
   }
 
   /**
@@ -326,12 +323,11 @@ final class JumpCode {
       int ended = x.jumpIf(LESS_EQUAL);
       e.jumpToTarget(true);
       int back = x.position();
-      block.later(
-          () -> {
-            x.bind(ended);
-            callAndReturnTo(back);
-            x.jump(block.stubs.stop);
-          });
+      block.later(() -> {
+        x.bind(ended);
+        callAndReturnTo(back);
+        x.jump(block.stubs.stop);
+      });
     }
     block.uncounted = 0;
     e.checkTarget(block.page, next, block.stubs.lookup);

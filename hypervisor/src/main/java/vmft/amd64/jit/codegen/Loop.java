@@ -81,12 +81,11 @@ final class Loop {
     members = reachable(head, candidates);
     keepWaysTo(head);
     labels.set(head);
-    members.forEach(
-        (offset, op) -> {
-          if (jumps(op)) {
-            labels.set(target(offset, op));
-          }
-        });
+    members.forEach((offset, op) -> {
+      if (jumps(op)) {
+        labels.set(target(offset, op));
+      }
+    });
     chooseRegisters();
   }
 
@@ -146,15 +145,13 @@ final class Loop {
     int[] weights = new int[Mmu.PAGE];
     Arrays.fill(weights, 1);
     Map<Integer, Integer> ends = new HashMap<>();
-    members.forEach(
-        (offset, op) -> {
-          if (jumps(op) && target(offset, op) <= offset) {
-            ends.put(target(offset, op), offset);
-          }
-        });
-    ends.forEach(
-        (start, end) ->
-            members.subMap(start, true, end, true).keySet().forEach(at -> weights[at] += 2));
+    members.forEach((offset, op) -> {
+      if (jumps(op) && target(offset, op) <= offset) {
+        ends.put(target(offset, op), offset);
+      }
+    });
+    ends.forEach((start, end) ->
+        members.subMap(start, true, end, true).keySet().forEach(at -> weights[at] += 2));
     return weights;
   }
 

@@ -344,15 +344,14 @@ final class MemoryCode {
     x.memory(STORE, source(op), RSI, 0);
     int done = x.position();
     int exit = block.exit(Exit.WRITE_MISS, Long.BYTES);
-    block.later(
-        () -> {
-          x.bind(missed);
-          x.call(block.stubs.restoreAddress);
-          x.move(RAX, source(op));
-          x.call(block.stubs.storeToTable);
-          x.jumpIf(EQUAL, done);
-          e.exit(exit, block.stubs.leave);
-        });
+    block.later(() -> {
+      x.bind(missed);
+      x.call(block.stubs.restoreAddress);
+      x.move(RAX, source(op));
+      x.call(block.stubs.storeToTable);
+      x.jumpIf(EQUAL, done);
+      e.exit(exit, block.stubs.leave);
+    });
   }
 
   /** Returns a host's register with the value that a store writes. It loads rax if necessary. */

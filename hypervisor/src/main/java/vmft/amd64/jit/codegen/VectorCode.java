@@ -143,12 +143,11 @@ final class VectorCode {
       x.call(isScalar ? stubs.afterScalar[signInResult(name).ordinal()] : stubs.afterPacked);
       int site = x.jumpIf(NOT_EQUAL);
       int exit = block.exit(Exit.INTERPRET, 0);
-      block.later(
-          () -> {
-            x.bind(site);
-            keep(whole, false);
-            e.exit(exit, block.stubs.leave);
-          });
+      block.later(() -> {
+        x.bind(site);
+        keep(whole, false);
+        e.exit(exit, block.stubs.leave);
+      });
     }
   }
 

@@ -372,10 +372,9 @@ public final class InstructionSet {
         || mnemonic == CVTPI2PS
         || mnemonic == CVTPI2PD
         || IntStream.range(0, instruction.getOpCount())
-            .anyMatch(
-                i ->
-                    instruction.getOpKind(i) == OpKind.REGISTER
-                        && Register.isMM(instruction.getOpRegister(i)));
+            .anyMatch(i ->
+                instruction.getOpKind(i) == OpKind.REGISTER
+                    && Register.isMM(instruction.getOpRegister(i)));
   }
 
   /**

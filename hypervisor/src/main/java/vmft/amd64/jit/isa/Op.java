@@ -31,14 +31,13 @@ public final class Op {
   /** The status flags as bits of RFLAGS, indexed by iced's bits for them. */
   private static final int[] STATUS_FLAGS =
       IntStream.range(0, 64)
-          .map(
-              bits ->
-                  ((bits & RflagsBits.OF) != 0 ? Bits.OF : 0)
-                      | ((bits & RflagsBits.SF) != 0 ? Bits.SF : 0)
-                      | ((bits & RflagsBits.ZF) != 0 ? Bits.ZF : 0)
-                      | ((bits & RflagsBits.AF) != 0 ? Bits.AF : 0)
-                      | ((bits & RflagsBits.CF) != 0 ? Bits.CF : 0)
-                      | ((bits & RflagsBits.PF) != 0 ? Bits.PF : 0))
+          .map(bits ->
+              ((bits & RflagsBits.OF) != 0 ? Bits.OF : 0)
+                  | ((bits & RflagsBits.SF) != 0 ? Bits.SF : 0)
+                  | ((bits & RflagsBits.ZF) != 0 ? Bits.ZF : 0)
+                  | ((bits & RflagsBits.AF) != 0 ? Bits.AF : 0)
+                  | ((bits & RflagsBits.CF) != 0 ? Bits.CF : 0)
+                  | ((bits & RflagsBits.PF) != 0 ? Bits.PF : 0))
           .toArray();
 
   public final Instruction instruction;

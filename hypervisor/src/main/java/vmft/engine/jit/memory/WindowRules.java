@@ -67,11 +67,10 @@ public final class WindowRules {
   /** The {@link #ban}, or what has kept a machine of this process from having windows. */
   public static Optional<String> knownObstacle() {
     return ban()
-        .or(
-            () ->
-                Optional.of(HostLimits.HERE)
-                    .filter(it -> lacksHugePages)
-                    .map(HostLimits::againstHugePages));
+        .or(() ->
+            Optional.of(HostLimits.HERE)
+                .filter(it -> lacksHugePages)
+                .map(HostLimits::againstHugePages));
   }
 
   /** One program has used up the budget of mappings. */

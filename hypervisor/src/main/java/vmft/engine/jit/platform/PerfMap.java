@@ -74,13 +74,12 @@ public final class PerfMap {
   /** Returns the map's lines in perf's format, for a cache at this address. */
   List<String> lines(long address) {
     return ranges.stream()
-        .map(
-            it ->
-                String.join(
-                    " ",
-                    Long.toHexString(address + it.from),
-                    Integer.toHexString(it.to - it.from),
-                    it.name))
+        .map(it ->
+            String.join(
+                " ",
+                Long.toHexString(address + it.from),
+                Integer.toHexString(it.to - it.from),
+                it.name))
         .toList();
   }
 

@@ -114,9 +114,8 @@ public final class QemuTranslation {
       }
     }
     drives.values().forEach(this::plugDrive);
-    disks.forEach(
-        (slot, disk) ->
-            run.add((slot.equals(disks.firstKey()) ? "--disk=" : "--add-disk=") + disk));
+    disks.forEach((slot, disk) ->
+        run.add((slot.equals(disks.firstKey()) ? "--disk=" : "--add-disk=") + disk));
     if (kernel != null && console.passesKernelName() && GuestFiles.NO_BIOS.equals(bios)) {
       append = kernel.replaceAll("[^ -~]", "?") + (append == null ? "" : " " + append);
     }

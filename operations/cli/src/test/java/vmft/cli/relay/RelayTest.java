@@ -72,10 +72,9 @@ class RelayTest {
               return answer.join();
             })) {
       List<CompletableFuture<Optional<Parcel>>> waiting =
-          Stream.generate(
-                  () ->
-                      CompletableFuture.supplyAsync(
-                          () -> client.ask(STATUS), task -> Daemon.start("command", task)))
+          Stream.generate(() ->
+                  CompletableFuture.supplyAsync(
+                      () -> client.ask(STATUS), task -> Daemon.start("command", task)))
               .limit(RelayServer.MAX_REQUESTS)
               .toList();
       begun.acquire(waiting.size());

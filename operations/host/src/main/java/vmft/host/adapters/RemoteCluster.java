@@ -99,22 +99,19 @@ public record RemoteCluster(EventLoop loop, Registry registry) implements Cluste
 
   @Override
   public Promise<Original> original(HostAndPort host, String machine, KeptCopy files) {
-    return loop.call(
-        () ->
-            new RemoteOriginal(
-                registry.hosts().machine(machine),
-                registry.tls(),
-                host,
-                MachineFolder.of(registry.hosts(), machine),
-                files));
+    return loop.call(() ->
+        new RemoteOriginal(
+            registry.hosts().machine(machine),
+            registry.tls(),
+            host,
+            MachineFolder.of(registry.hosts(), machine),
+            files));
   }
 
   @Override
   public Promise<ReplicaReport> order(
       HostAndPort replica, String machine, ReplicaRequest request, Duration patience) {
-    return loop.call(
-        () ->
-            Orders.give(
-                replica, registry.tls(), registry.hosts().machine(machine), request, patience));
+    return loop.call(() ->
+        Orders.give(replica, registry.tls(), registry.hosts().machine(machine), request, patience));
   }
 }

@@ -63,17 +63,16 @@ public final class ThreadLoop implements EventLoop, AutoCloseable {
   @Override
   public <T> Promise<T> call(Job<T> job) {
     Promise<T> result = new Promise<>();
-    workers.execute(
-        () -> {
-          try {
-            T value = job.call();
-            after(Duration.ZERO, () -> result.complete(value));
-          } catch (IOException | InterruptedException | RuntimeException e) {
-            after(Duration.ZERO, () -> result.fail(e));
-          } catch (Error e) {
-            crash.completeExceptionally(e);
-          }
-        });
+    workers.execute(() -> {
+      try {
+        T value = job.call();
+        after(Duration.ZERO, () -> result.complete(value));
+      } catch (IOException | InterruptedException | RuntimeException e) {
+        after(Duration.ZERO, () -> result.fail(e));
+      } catch (Error e) {
+        crash.completeExceptionally(e);
+      }
+    });
     return result;
   }
 

@@ -167,16 +167,13 @@ public final class Agent implements MachineController.Runner {
   /** A spare learns from the live replica that it is needed, or from its broken connection. */
   @Override
   public Promise<Boolean> standBy(HostAndPort live, Blueprint blueprint, boolean hasGuest) {
-    return loop.call(
-        () -> {
-          if (!rehearsed
-              || !hasGuest) { // it gets ready now, and its operator learns now if it cannot
-            OfferedMachine.fetch(live, tls, ClusterClient.PATIENCE, folder.guest(blueprint))
-                .rehearse();
-            rehearsed = true;
-          }
-          return OfferedMachine.watchProtected(live, tls).isPresent();
-        });
+    return loop.call(() -> {
+      if (!rehearsed || !hasGuest) { // it gets ready now, and its operator learns now if it cannot
+        OfferedMachine.fetch(live, tls, ClusterClient.PATIENCE, folder.guest(blueprint)).rehearse();
+        rehearsed = true;
+      }
+      return OfferedMachine.watchProtected(live, tls).isPresent();
+    });
   }
 
   @Override

@@ -50,14 +50,13 @@ public final class CrashWatch {
     Optional<String> evidence = takeReport().or(() -> read(verdict).stream().findFirst());
     String name = "hs_err_pid" + ProcessHandle.current().pid() + ".log";
     write(folder.resolve(REPORTS + host), Path.of(name).toAbsolutePath() + "\n/tmp/" + name);
-    return evidence.map(
-        it -> {
-          String cause =
-              "the crash of an earlier replica (%s). To let the next replica use them, delete %s"
-                  .formatted(it, verdict);
-          WindowRules.turnOff(cause);
-          return "WARNING: " + WindowRules.warning(cause);
-        });
+    return evidence.map(it -> {
+      String cause =
+          "the crash of an earlier replica (%s). To let the next replica use them, delete %s"
+              .formatted(it, verdict);
+      WindowRules.turnOff(cause);
+      return "WARNING: " + WindowRules.warning(cause);
+    });
   }
 
   /** Records it if a replica's process dies of SIGSEGV. The parent of that process calls this. */
@@ -65,12 +64,11 @@ public final class CrashWatch {
     var unused =
         replica
             .onExit()
-            .thenAccept(
-                ended -> {
-                  if (ended.exitValue() == KILLED_BY_SIGSEGV) {
-                    write(folder.resolve(VERDICT), "SIGSEGV");
-                  }
-                });
+            .thenAccept(ended -> {
+              if (ended.exitValue() == KILLED_BY_SIGSEGV) {
+                write(folder.resolve(VERDICT), "SIGSEGV");
+              }
+            });
   }
 
   /** Turns reports into the verdict, so that they do not count again after it is deleted. */

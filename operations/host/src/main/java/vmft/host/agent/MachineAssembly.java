@@ -230,10 +230,9 @@ record MachineAssembly(
   }
 
   RemoteDiskArgument ownServer() {
-    return ownDisk.orElseThrow(
-        () ->
-            VmftException.badInput(
-                "the machine has a separate disk on each host; name this one's with --disk"));
+    return ownDisk.orElseThrow(() ->
+        VmftException.badInput(
+            "the machine has a separate disk on each host; name this one's with --disk"));
   }
 
   private static PreparedMachine closingOnFailure(Disk disk, Disks.Opening<PreparedMachine> step)

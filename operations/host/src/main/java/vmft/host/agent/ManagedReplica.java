@@ -262,10 +262,9 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
         gateways::close,
         () ->
             gateways.faults().entrySet().stream()
-                .map(
-                    it ->
-                        new Reach.Gateway(
-                            it.getKey(), it.getValue().map(CableFault::description).orElse(null)))
+                .map(it ->
+                    new Reach.Gateway(
+                        it.getKey(), it.getValue().map(CableFault::description).orElse(null)))
                 .toList());
   }
 

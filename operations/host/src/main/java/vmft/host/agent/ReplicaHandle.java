@@ -94,9 +94,8 @@ final class ReplicaHandle implements LocalReplica {
     Map<String, InetSocketAddress> hosts = new TreeMap<>();
     fleet
         .gateways()
-        .forEach(
-            (host, at) ->
-                hosts.put(host, InetSocketAddress.createUnresolved(at.host(), at.port())));
+        .forEach((host, at) ->
+            hosts.put(host, InetSocketAddress.createUnresolved(at.host(), at.port())));
     cable.use(hosts);
   }
 
@@ -110,19 +109,15 @@ final class ReplicaHandle implements LocalReplica {
 
   @Override
   public Promise<Optional<String>> change(Kind kind) {
-    return loop.call(
-        () ->
-            Optional.ofNullable(with.control().answer(new ReplicaRequest(kind, null)).obstacle()));
+    return loop.call(() ->
+        Optional.ofNullable(with.control().answer(new ReplicaRequest(kind, null)).obstacle()));
   }
 
   @Override
   public Promise<Boolean> save(boolean inStore) {
-    return loop.call(
-        () ->
-            (inStore
-                    ? replica.shutDownInStore(this::awaitCheckpoint)
-                    : replica.shutDown(this::write))
-                .join());
+    return loop.call(() ->
+        (inStore ? replica.shutDownInStore(this::awaitCheckpoint) : replica.shutDown(this::write))
+            .join());
   }
 
   private boolean awaitCheckpoint(Store store) {
@@ -169,11 +164,10 @@ final class ReplicaHandle implements LocalReplica {
   @Override
   public Promise<Void> onStoreLapsed() {
     replica.onStoreLapsed();
-    return loop.run(
-        () -> {
-          while (storeReport().stage() == Stage.FAILED && !replica.hasEnded()) {
-            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-          }
-        });
+    return loop.run(() -> {
+      while (storeReport().stage() == Stage.FAILED && !replica.hasEnded()) {
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      }
+    });
   }
 }

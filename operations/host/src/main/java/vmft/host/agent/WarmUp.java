@@ -48,11 +48,10 @@ public final class WarmUp {
   private static Stream<GuestFiles> ofMachines(Registry registry) {
     try {
       return registry.read(READ).machines().values().stream()
-          .flatMap(
-              machine ->
-                  machine.blueprint().stream()
-                      .filter(it -> GuestFiles.parse(it.files()).initrd() != null)
-                      .map(it -> kept(MachineFolder.of(registry.hosts(), machine.name()), it)));
+          .flatMap(machine ->
+              machine.blueprint().stream()
+                  .filter(it -> GuestFiles.parse(it.files()).initrd() != null)
+                  .map(it -> kept(MachineFolder.of(registry.hosts(), machine.name()), it)));
     } catch (IOException e) {
       return Stream.empty(); // the host reports a missing majority
     }

@@ -56,12 +56,10 @@ public final class AddressCheck {
       return Optional.of("this command " + Refusals.LACKS_RIGHTS);
     }
     return OwnAddress.obstacle(fleet, name, wanted, request.detach())
-        .or(
-            () ->
-                added.stream()
-                    .flatMap(
-                        it -> HostNetwork.userOf(it).map(mac -> Refusals.inUse(it, mac)).stream())
-                    .findFirst());
+        .or(() ->
+            added.stream()
+                .flatMap(it -> HostNetwork.userOf(it).map(mac -> Refusals.inUse(it, mac)).stream())
+                .findFirst());
   }
 
   /** Explains why the guest would not know its network. */

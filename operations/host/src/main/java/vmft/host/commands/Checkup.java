@@ -121,10 +121,8 @@ public record Checkup(
           CompletableFuture.supplyAsync(
               () -> names.isEmpty() ? Set.of() : registry.voting(fleet), threads);
       return names.stream()
-          .map(
-              name ->
-                  CompletableFuture.supplyAsync(
-                      () -> of(registry, fleet, voting::join, name), threads))
+          .map(name ->
+              CompletableFuture.supplyAsync(() -> of(registry, fleet, voting::join, name), threads))
           .toList()
           .stream()
           .map(CompletableFuture::join)

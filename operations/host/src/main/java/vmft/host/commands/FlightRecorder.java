@@ -153,11 +153,10 @@ public final class FlightRecorder {
     long millis = time.toEpochMilli();
     Cut cut =
         past.cutAt(millis)
-            .orElseThrow(
-                () ->
-                    VmftException.badInput(
-                        "this host has %s only from %s on, not at %s; choose a later time%s",
-                        name, clock(past.firstMillis()), clock(millis), otherStore()));
+            .orElseThrow(() ->
+                VmftException.badInput(
+                    "this host has %s only from %s on, not at %s; choose a later time%s",
+                    name, clock(past.firstMillis()), clock(millis), otherStore()));
     if (millis - cut.millis() <= GAP_MILLIS) {
       return cut;
     }
@@ -180,10 +179,8 @@ public final class FlightRecorder {
     return stores
         .get()
         .filter(it -> !it.others.isEmpty())
-        .map(
-            it ->
-                ". On several computers, also try this command on "
-                    + String.join(" or ", it.others))
+        .map(it ->
+            ". On several computers, also try this command on " + String.join(" or ", it.others))
         .orElse("");
   }
 

@@ -216,9 +216,8 @@ public record RunningServices(
       }
       return ask(registry, machine)
           .map(ReplicaReport::services)
-          .filter(
-              it ->
-                  !it.isStale() && it.version() != null && it.version().number() > state.version());
+          .filter(it ->
+              !it.isStale() && it.version() != null && it.version().number() > state.version());
     } catch (IOException e) {
       return Optional.empty(); // the hosts may be electing
     }

@@ -309,12 +309,11 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     Blueprint previous =
         versions
             .previous()
-            .orElseThrow(
-                () ->
-                    VmftException.badInput(
-                        Program.named(
-                            "this host has no other version of the services of %s. If it has been updated, type this where ./vmft up %1$s has booted that version, or repeat that command. To undo --change-arch, repeat it with the old --arch"),
-                        name));
+            .orElseThrow(() ->
+                VmftException.badInput(
+                    Program.named(
+                        "this host has no other version of the services of %s. If it has been updated, type this where ./vmft up %1$s has booted that version, or repeat that command. To undo --change-arch, repeat it with the old --arch"),
+                    name));
     Operator.Sources sources =
         new Operator.Sources(versions.guestOf(previous), null, Optional.empty());
     UpRequest request = makeWayFor(versions.requestFor(previous), sources);

@@ -114,11 +114,10 @@ public final class Advice {
           default -> null;
         };
     return Optional.ofNullable(otherwise)
-        .map(
-            it ->
-                Program.named(
-                        "if a disk of this host is not mounted, mount it. If ./vmft recover %s was cut short, repeat it. Otherwise, %s")
-                    .formatted(machine.name(), it));
+        .map(it ->
+            Program.named(
+                    "if a disk of this host is not mounted, mount it. If ./vmft recover %s was cut short, repeat it. Otherwise, %s")
+                .formatted(machine.name(), it));
   }
 
   /** Appends the obstacles of hosts to a statement, if there are any. */
@@ -421,10 +420,8 @@ public final class Advice {
             .filter(it -> it.getKey() != Setting.GUEST && it.getKey() != Setting.LAN)
             .filter(it -> blueprint.chosen().contains(it.getKey()) || it.getKey() == Setting.VOLUME)
             .filter(it -> it.getKey() != Setting.DURABLE || blueprint.isDurable())
-            .map(
-                it ->
-                    it.getKey().option()
-                        + (it.getKey() == Setting.DURABLE ? "" : " " + it.getValue()))
+            .map(it ->
+                it.getKey().option() + (it.getKey() == Setting.DURABLE ? "" : " " + it.getValue()))
             .collect(Collectors.joining(" "));
     return options.isEmpty() ? "those of its guest, without a network" : options;
   }

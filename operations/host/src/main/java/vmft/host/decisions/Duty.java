@@ -121,12 +121,11 @@ public enum Duty {
         .description()
         .filter(it -> !it.blueprint().runsLike(own.blueprint()) && !isRemoved(it, life))
         .filter(it -> machine.hasReplica() && machine.holder().replica().equals(replica))
-        .map(
-            it ->
-                it.changed(
-                    it.wanted() == Wanted.REMOVED ? own.wanted() : it.wanted(),
-                    own.detached(),
-                    own.blueprint()));
+        .map(it ->
+            it.changed(
+                it.wanted() == Wanted.REMOVED ? own.wanted() : it.wanted(),
+                own.detached(),
+                own.blueprint()));
   }
 
   private static boolean isRemoved(Description description, String life) {
@@ -152,12 +151,8 @@ public enum Duty {
           yield CONTINUE; // it has not said yet that it could take over
         }
         yield backups.stream()
-                .allMatch(
-                    host ->
-                        fleet
-                            .host(host)
-                            .filter(it -> it.hasSickDisk() || it.isDraining())
-                            .isPresent())
+                .allMatch(host ->
+                    fleet.host(host).filter(it -> it.hasSickDisk() || it.isDraining()).isPresent())
             ? DROP_BACKUP
             : HAND_OVER;
       }

@@ -243,11 +243,10 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
         && machine.state() == MachineState.RUNNING
         && seen.holder()
             .map(it -> it.status().state())
-            .filter(
-                it ->
-                    it == ReplicaState.BACKUP
-                        || it == ReplicaState.AWAITING_HEIR
-                        || it == ReplicaState.CATCHING_UP)
+            .filter(it ->
+                it == ReplicaState.BACKUP
+                    || it == ReplicaState.AWAITING_HEIR
+                    || it == ReplicaState.CATCHING_UP)
             .isPresent();
   }
 
@@ -307,9 +306,8 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
     return last.disk()
         .filter(HostDisk::isSick)
         .map(it -> it.describe(host))
-        .or(
-            () ->
-                Optional.of("the disk of its arbiter fails").filter(it -> last.arbiterDiskSick()));
+        .or(() ->
+            Optional.of("the disk of its arbiter fails").filter(it -> last.arbiterDiskSick()));
   }
 
   /** Why no replica serves the machine. */

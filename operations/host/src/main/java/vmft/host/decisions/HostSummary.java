@@ -25,14 +25,13 @@ public record HostSummary(
         fleet.machines().values().stream().filter(MachineRecord::hasReplica).toList();
     return fleet.hosts().stream()
         .sorted(Comparator.comparing(HostRecord::name))
-        .map(
-            host ->
-                new HostSummary(
-                    host.name(),
-                    state(host, voting.contains(host.name())),
-                    running.stream().filter(it -> it.holder().host().equals(host.name())).count(),
-                    running.stream().filter(it -> it.backupHosts().contains(host.name())).count(),
-                    problems(host, fleet)))
+        .map(host ->
+            new HostSummary(
+                host.name(),
+                state(host, voting.contains(host.name())),
+                running.stream().filter(it -> it.holder().host().equals(host.name())).count(),
+                running.stream().filter(it -> it.backupHosts().contains(host.name())).count(),
+                problems(host, fleet)))
         .toList();
   }
 

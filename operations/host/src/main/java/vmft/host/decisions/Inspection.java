@@ -135,11 +135,10 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     Map<String, Sighting> followers = new TreeMap<>(seen.backups());
     followers
         .values()
-        .removeIf(
-            it ->
-                it.status().state() != ReplicaState.BACKUP
-                    || (it.status().term() != live.status().term()
-                        && !named.contains(it.status().roster().replica())));
+        .removeIf(it ->
+            it.status().state() != ReplicaState.BACKUP
+                || (it.status().term() != live.status().term()
+                    && !named.contains(it.status().roster().replica())));
     return followers;
   }
 
@@ -169,16 +168,14 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
           + (status.term() == machine.term() ? String.join(" or ", candidates) : "another host");
     }
     return seen.fleet().hosts().stream()
-        .filter(
-            host ->
-                host.present().isPresent()
-                    && host.isDraining()
-                    && !host.name().equals(machine.holder().host()))
+        .filter(host ->
+            host.present().isPresent()
+                && host.isDraining()
+                && !host.name().equals(machine.holder().host()))
         .findFirst()
-        .map(
-            host ->
-                Program.named("To get a backup on %s, type there: ./vmft host drain --cancel")
-                    .formatted(host.name()))
+        .map(host ->
+            Program.named("To get a backup on %s, type there: ./vmft host drain --cancel")
+                .formatted(host.name()))
         .orElseGet(this::withoutCandidate);
   }
 
@@ -246,11 +243,10 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     return down.stream()
         .filter(it -> !seen.fleet().isDraining(it))
         .findFirst()
-        .map(
-            it ->
-                Program.named(
-                        "Start vmft.service or ./vmft host %s, or reconnect it. If it is lost, type ./vmft host remove %s, and then add a new host")
-                    .formatted(where, it))
+        .map(it ->
+            Program.named(
+                    "Start vmft.service or ./vmft host %s, or reconnect it. If it is lost, type ./vmft host remove %s, and then add a new host")
+                .formatted(where, it))
         .orElse(Program.named("After the maintenance, start vmft.service or ./vmft host ") + where);
   }
 
@@ -273,12 +269,11 @@ record Inspection(MachineRecord machine, Evidence seen, Sighting live, List<Gap>
     blueprint
         .sharedDisk()
         .flatMap(disk -> memberAt(NbdUri.parse(disk.replaceFirst(",.*", "")).host()))
-        .ifPresent(
-            host ->
-                add(
-                    Kind.SPARE_DISK,
-                    "its disk is only on %s; a --volume would be on both replicas' hosts",
-                    host));
+        .ifPresent(host ->
+            add(
+                Kind.SPARE_DISK,
+                "its disk is only on %s; a --volume would be on both replicas' hosts",
+                host));
   }
 
   private void gateways(Blueprint blueprint, List<Reach> spares) {

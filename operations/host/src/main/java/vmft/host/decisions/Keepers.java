@@ -51,11 +51,10 @@ public record Keepers(Fleet fleet, MachineRecord machine) {
   /** The machines that do not run, and of which a host has one of two copies. */
   public static List<String> keptAlsoOn(Fleet fleet, String host) {
     return fleet.names().stream()
-        .filter(
-            it -> {
-              Keepers keepers = new Keepers(fleet, fleet.machine(it));
-              return keepers.hosts().contains(host) && !keepers.dependOn(host);
-            })
+        .filter(it -> {
+          Keepers keepers = new Keepers(fleet, fleet.machine(it));
+          return keepers.hosts().contains(host) && !keepers.dependOn(host);
+        })
         .toList();
   }
 

@@ -134,11 +134,10 @@ public record Placement(
     return waitIf(machine.isWanted(Wanted.STOPPED), Reason.STOPPED)
         .or(() -> waitIf(leaving || excluded, Reason.NOT_THIS_HOST))
         .or(() -> waitIf(!invited && !machine.isDetached(), Reason.NOT_THIS_HOST))
-        .or(
-            () ->
-                waitIf(
-                    host.flatMap(HostRecord::disk).filter(HostDisk::isUnusable).isPresent(),
-                    Reason.SICK_DISK))
+        .or(() ->
+            waitIf(
+                host.flatMap(HostRecord::disk).filter(HostDisk::isUnusable).isPresent(),
+                Reason.SICK_DISK))
         .or(() -> waitIf(hasReported(Obstacle.Kind.NETWORK), Reason.UNFIT));
   }
 

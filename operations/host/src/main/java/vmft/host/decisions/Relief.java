@@ -113,10 +113,9 @@ public record Relief(
     return obstacle(fleet, machine)
         .or(() -> ofRelease)
         .or(() -> Optional.ofNullable(live.weakness()))
-        .or(
-            () ->
-                explained("no spare has joined in time", fleet, machine)
-                    .filter(it -> hasSoughtInVain()));
+        .or(() ->
+            explained("no spare has joined in time", fleet, machine)
+                .filter(it -> hasSoughtInVain()));
   }
 
   public boolean hasSoughtInVain() {

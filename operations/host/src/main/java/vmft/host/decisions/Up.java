@@ -81,13 +81,12 @@ public record Up(
         .map(
             "--backups 2 is refused, because %s runs release 1.0.0 or earlier, which allows only one backup; upgrade that host first"
                 ::formatted)
-        .or(
-            () ->
-                Optional.of(
-                        Program.named(
-                                "--backups 2 needs three hosts that take machines, found %d; add one with ./vmft host invite")
-                            .formatted(able))
-                    .filter(it -> able < 3));
+        .or(() ->
+            Optional.of(
+                    Program.named(
+                            "--backups 2 needs three hosts that take machines, found %d; add one with ./vmft host invite")
+                        .formatted(able))
+                .filter(it -> able < 3));
   }
 
   /** The number of backups can change while the machine runs, and outlasts a boot. */
@@ -130,11 +129,10 @@ public record Up(
     machine
         .description()
         .map(Description::blueprint)
-        .ifPresent(
-            removed -> {
-              lives.add(removed.life());
-              removed.formerLives().stream().limit(MAX_FORMER_LIVES - 1).forEach(lives::add);
-            });
+        .ifPresent(removed -> {
+          lives.add(removed.life());
+          removed.formerLives().stream().limit(MAX_FORMER_LIVES - 1).forEach(lives::add);
+        });
     Blueprint guest = request.guest().get();
     // The hosts would delete its files as those of the removed one.
     if (lives.contains(guest.life())) {
@@ -371,11 +369,10 @@ public record Up(
   private List<String> hostsWithBetterCopies(boolean own) {
     long ownTerm =
         machine.olderCopies().stream()
-            .filter(
-                it ->
-                    own
-                        && it.copy().host().equals(here.host())
-                        && here.copies().contains(it.copy().id()))
+            .filter(it ->
+                own
+                    && it.copy().host().equals(here.host())
+                    && here.copies().contains(it.copy().id()))
             .mapToLong(KnownCopy::term)
             .findFirst()
             .orElse(0);

@@ -161,13 +161,11 @@ public record UpRequest(
       chosen.removeAll(Set.of(Setting.CPU, Setting.ENGINE));
     }
     old.settings()
-        .forEach(
-            (setting, value) -> {
-              if (setting != Setting.GUEST
-                  && (chosen.contains(setting) || setting == Setting.VOLUME)) {
-                settings.put(setting, value);
-              }
-            });
+        .forEach((setting, value) -> {
+          if (setting != Setting.GUEST && (chosen.contains(setting) || setting == Setting.VOLUME)) {
+            settings.put(setting, value);
+          }
+        });
     given.keySet().forEach(setting -> settings.keySet().removeAll(excludedBy(setting)));
     settings.putAll(given);
     if (!anew) { // a guest that continues has read its settings already

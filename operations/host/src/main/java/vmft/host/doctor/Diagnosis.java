@@ -110,15 +110,13 @@ public final class Diagnosis {
     if (reports.size() + silent.size() < 3) {
       problems.add(Program.named("a takeover needs three hosts; to add one: ./vmft host invite"));
     }
-    reports.forEach(
-        (host, report) ->
-            reports.keySet().stream()
-                .filter(other -> !other.equals(host) && !report.links().containsKey(other))
-                .forEach(
-                    other ->
-                        problems.add(
-                            "%s does not have %s in its list of hosts; see the logs of both"
-                                .formatted(host, other))));
+    reports.forEach((host, report) ->
+        reports.keySet().stream()
+            .filter(other -> !other.equals(host) && !report.links().containsKey(other))
+            .forEach(other ->
+                problems.add(
+                    "%s does not have %s in its list of hosts; see the logs of both"
+                        .formatted(host, other))));
     return problems;
   }
 
@@ -127,32 +125,29 @@ public final class Diagnosis {
    */
   private List<String> links(Predicate<Link> isBad, String format) {
     List<String> problems = new ArrayList<>();
-    reports.forEach(
-        (from, report) -> {
-          for (String to : reports.keySet()) {
-            Link link = report.links().get(to);
-            if (link != null && isBad.test(link)) {
-              problems.add(format.formatted(from, to, String.join(", ", link.closed())));
-            }
-          }
-        });
+    reports.forEach((from, report) -> {
+      for (String to : reports.keySet()) {
+        Link link = report.links().get(to);
+        if (link != null && isBad.test(link)) {
+          problems.add(format.formatted(from, to, String.join(", ", link.closed())));
+        }
+      }
+    });
     return problems;
   }
 
   /** A slow answer widens the bounds, and so raises no alarm. */
   private List<String> clocks() {
     List<String> problems = new ArrayList<>();
-    clocks.forEach(
-        (ahead, fast) ->
-            clocks.forEach(
-                (behind, slow) -> {
-                  long millis = fast.leastMillis - slow.mostMillis;
-                  if (millis > MAX_SKEW_MILLIS) {
-                    problems.add(
-                        "%s is %d s ahead of %s, so a guest's date jumps at a takeover; turn NTP on"
-                            .formatted(ahead, Math.round(millis / 1e3), behind));
-                  }
-                }));
+    clocks.forEach((ahead, fast) ->
+        clocks.forEach((behind, slow) -> {
+          long millis = fast.leastMillis - slow.mostMillis;
+          if (millis > MAX_SKEW_MILLIS) {
+            problems.add(
+                "%s is %d s ahead of %s, so a guest's date jumps at a takeover; turn NTP on"
+                    .formatted(ahead, Math.round(millis / 1e3), behind));
+          }
+        }));
     return problems;
   }
 
@@ -168,15 +163,14 @@ public final class Diagnosis {
 
   private List<String> room() {
     List<String> problems = new ArrayList<>();
-    reports.forEach(
-        (host, report) -> {
-          long needed = report.witness() ? MIN_WITNESS_ROOM_MIB : MIN_ROOM_MIB;
-          if (Math.min(report.memoryMiB(), report.diskMiB()) < needed) {
-            problems.add(
-                "%s has %d MiB of memory and %d MiB of disk left; free at least %d MiB of each"
-                    .formatted(host, report.memoryMiB(), report.diskMiB(), needed));
-          }
-        });
+    reports.forEach((host, report) -> {
+      long needed = report.witness() ? MIN_WITNESS_ROOM_MIB : MIN_ROOM_MIB;
+      if (Math.min(report.memoryMiB(), report.diskMiB()) < needed) {
+        problems.add(
+            "%s has %d MiB of memory and %d MiB of disk left; free at least %d MiB of each"
+                .formatted(host, report.memoryMiB(), report.diskMiB(), needed));
+      }
+    });
     return problems;
   }
 }

@@ -72,10 +72,8 @@ public final class Examination {
   private Optional<Diagnosis.Clock> clock(Member host) {
     long before = System.currentTimeMillis();
     return ask(host, new Question(false, Set.of(), Map.of()))
-        .map(
-            it ->
-                new Diagnosis.Clock(
-                    it.millis() - System.currentTimeMillis(), it.millis() - before));
+        .map(it ->
+            new Diagnosis.Clock(it.millis() - System.currentTimeMillis(), it.millis() - before));
   }
 
   private Optional<HostReport> ask(Member host, Question question) {

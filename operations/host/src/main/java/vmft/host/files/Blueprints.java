@@ -179,10 +179,9 @@ public final class Blueprints {
             blueprint.volume().filter(it -> !it.isRoot()).map(it -> "vmft.volume=" + it.path()),
             blueprint
                 .sharedDisk()
-                .filter(
-                    it ->
-                        blueprint.hasServices()
-                            && !text(blueprint, Setting.APPEND).contains("vmft.volume="))
+                .filter(it ->
+                    blueprint.hasServices()
+                        && !text(blueprint, Setting.APPEND).contains("vmft.volume="))
                 .map(it -> "vmft.volume=" + VolumeSetting.ONLY_SIZE))
         .flatMap(Optional::stream)
         .collect(Collectors.joining(" "));

@@ -140,11 +140,10 @@ public final class Delivery {
       }
       Parcel parcel =
           Json.read(order, Parcel.class)
-              .filter(
-                  it ->
-                      it.from != null
-                          && GuestFile.isDigest(it.sha256)
-                          && it.bytes <= GuestFiles.MAX_CONTAINER_DISK_BYTES)
+              .filter(it ->
+                  it.from != null
+                      && GuestFile.isDigest(it.sha256)
+                      && it.bytes <= GuestFiles.MAX_CONTAINER_DISK_BYTES)
               .orElseThrow(() -> new IOException("expected the digest, size and place of a file"));
       Future<Path> fetch = fetches.computeIfAbsent(parcel, it -> threads.submit(() -> fetch(it)));
       if (!fetch.isDone()) {

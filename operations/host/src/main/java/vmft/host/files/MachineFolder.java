@@ -79,11 +79,10 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
   public static Path ofHost(Hosts hosts) {
     return hosts
         .localFolder()
-        .orElseGet(
-            () ->
-                UserFolders.data(System.getenv())
-                    .resolve("hosts")
-                    .resolve(hosts.machine(hosts.self()).name()));
+        .orElseGet(() ->
+            UserFolders.data(System.getenv())
+                .resolve("hosts")
+                .resolve(hosts.machine(hosts.self()).name()));
   }
 
   public static MachineFolder of(Hosts hosts, String machine) {

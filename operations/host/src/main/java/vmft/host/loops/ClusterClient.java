@@ -53,11 +53,10 @@ public interface ClusterClient {
   /** Makes a claim; see {@link Registry#write}. */
   default Promise<Boolean> write(Write write) {
     return attempt(write, Registry.TIMEOUT)
-        .then(
-            verdict ->
-                verdict == Verdict.UNKNOWN
-                    ? Promise.failed(Registry.noMajority())
-                    : Promise.of(verdict == Verdict.WON));
+        .then(verdict ->
+            verdict == Verdict.UNKNOWN
+                ? Promise.failed(Registry.noMajority())
+                : Promise.of(verdict == Verdict.WON));
   }
 
   /** Stores a blueprint, so that a description can name it. */

@@ -54,11 +54,10 @@ public final class DrainCommand {
         .then(first -> context.loop().run(() -> begin(first)))
         .then(done -> Promise.repeat(() -> read().then(this::awaitReplicas)))
         .then(done -> Promise.repeat(() -> read().then(this::awaitCopies)))
-        .map(
-            last -> {
-              kept.forEach(name -> context.log().accept(last.whereCopiesAre(name)));
-              return null;
-            });
+        .map(last -> {
+          kept.forEach(name -> context.log().accept(last.whereCopiesAre(name)));
+          return null;
+        });
   }
 
   private void begin(Drain first) throws IOException {
@@ -76,19 +75,18 @@ public final class DrainCommand {
     return context
         .loop()
         .run(() -> findReplicas(drain))
-        .then(
-            done -> {
-              if (!recorded) {
-                return awaitRecord();
-              }
-              if (remaining.isEmpty()) {
-                poll.restart();
-                return Poll.done(drain);
-              }
-              return poll.again(
-                  Program.named("Waiting for %s to leave this host; ./vmft status says more."),
-                  String.join(", ", remaining));
-            });
+        .then(done -> {
+          if (!recorded) {
+            return awaitRecord();
+          }
+          if (remaining.isEmpty()) {
+            poll.restart();
+            return Poll.done(drain);
+          }
+          return poll.again(
+              Program.named("Waiting for %s to leave this host; ./vmft status says more."),
+              String.join(", ", remaining));
+        });
   }
 
   private Promise<Optional<Drain>> awaitRecord() {

@@ -27,11 +27,10 @@ public interface EventLoop {
   <T> Promise<T> call(Job<T> job);
 
   default Promise<Void> run(Action action) {
-    return call(
-        () -> {
-          action.run();
-          return null;
-        });
+    return call(() -> {
+      action.run();
+      return null;
+    });
   }
 
   default Promise<Void> delay(Duration time) {

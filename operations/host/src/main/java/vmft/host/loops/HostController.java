@@ -122,35 +122,32 @@ public final class HostController {
       return Promise.done();
     }
     return renew(fleet, began)
-        .map(
-            renewed -> {
-              renewedAt = renewed ? began : renewedAt;
-              host.publish(fleet);
-              supervisor.onRead(fleet, began, ended);
-              links.onRead(fleet);
-              return null;
-            });
+        .map(renewed -> {
+          renewedAt = renewed ? began : renewedAt;
+          host.publish(fleet);
+          supervisor.onRead(fleet, began, ended);
+          links.onRead(fleet);
+          return null;
+        });
   }
 
   private Promise<Void> renewWithoutRead(Fleet fleet, long began) {
     return renew(fleet, began)
-        .map(
-            renewed -> {
-              renewedAt = renewed ? began : renewedAt;
-              settled = settled.filter(it -> renewed);
-              return null;
-            });
+        .map(renewed -> {
+          renewedAt = renewed ? began : renewedAt;
+          settled = settled.filter(it -> renewed);
+          return null;
+        });
   }
 
   private Promise<Boolean> renew(Fleet fleet, long began) {
     Optional<HostRecord> self = fleet.host(context.cluster().self());
     boolean due = began - renewedAt >= HostFacts.PERIOD.toNanos();
     return loop.call(host::facts)
-        .then(
-            facts ->
-                self.isPresent() && (due || !self.get().facts().equals(Optional.of(facts)))
-                    ? context.cluster().write(context.cluster().records().host(self.get(), facts))
-                    : Promise.of(false));
+        .then(facts ->
+            self.isPresent() && (due || !self.get().facts().equals(Optional.of(facts)))
+                ? context.cluster().write(context.cluster().records().host(self.get(), facts))
+                : Promise.of(false));
   }
 
   /** The arbiter itself reports a missing majority. Ports and replicas continue without one. */

@@ -104,11 +104,10 @@ public final class MachineCommand {
    *     and for a majority without a limit
    */
   public Promise<Change> up(UpRequest typed, boolean waitsForGuest) {
-    return Promise.repeat(
-        () ->
-            observe(true)
-                .then(seen -> tryUp(seen, typed, waitsForGuest))
-                .recover(e -> awaitMajority(e, waitsForGuest)));
+    return Promise.repeat(() ->
+        observe(true)
+            .then(seen -> tryUp(seen, typed, waitsForGuest))
+            .recover(e -> awaitMajority(e, waitsForGuest)));
   }
 
   /** Pauses after a failure of the arbiter, so that the step is repeated. */
@@ -135,23 +134,21 @@ public final class MachineCommand {
     firstTerm = firstTerm < 0 ? machine.term() : firstTerm;
     runWasReplaced |= machine.term() != firstTerm && !machine.isOff();
     return loop.call(() -> gather(seen, runWasReplaced ? typed.lapsed() : typed))
-        .then(
-            up -> {
-              Optional<Blueprint> known = known(machine, up.inherited());
-              if (!waitsForGuest && known.isEmpty() && typed.guest().isEmpty() && machine.isOff()) {
-                throw unknown(seen.fleet());
-              }
-              Change change = context.decisions().up(up);
-              boolean adopts = change instanceof Change.Describe && machine.description().isEmpty();
-              return make(change, machine, up.here())
-                  .map(
-                      made -> {
-                        if (made.isPresent() && !adopts && !(change instanceof Change.Boot)) {
-                          known.ifPresent(it -> sayWhatStays(typed, it));
-                        }
-                        return made.filter(it -> !adopts);
-                      });
-            });
+        .then(up -> {
+          Optional<Blueprint> known = known(machine, up.inherited());
+          if (!waitsForGuest && known.isEmpty() && typed.guest().isEmpty() && machine.isOff()) {
+            throw unknown(seen.fleet());
+          }
+          Change change = context.decisions().up(up);
+          boolean adopts = change instanceof Change.Describe && machine.description().isEmpty();
+          return make(change, machine, up.here())
+              .map(made -> {
+                if (made.isPresent() && !adopts && !(change instanceof Change.Boot)) {
+                  known.ifPresent(it -> sayWhatStays(typed, it));
+                }
+                return made.filter(it -> !adopts);
+              });
+        });
   }
 
   /** Adds what this host's files say. */
@@ -212,13 +209,12 @@ public final class MachineCommand {
    * if the change is refused.
    */
   public Promise<Change> change(Function<Observation, Change> decision) {
-    return untilMade(
-        seen -> {
-          if (seen.machine().described().isEmpty()) {
-            throw unknown(seen.fleet());
-          }
-          return make(decision.apply(seen), seen.machine(), Inventory.empty(files.host()));
-        });
+    return untilMade(seen -> {
+      if (seen.machine().described().isEmpty()) {
+        throw unknown(seen.fleet());
+      }
+      return make(decision.apply(seen), seen.machine(), Inventory.empty(files.host()));
+    });
   }
 
   /** Continues the machine from files on this host. Fails if the request is refused. */
@@ -257,20 +253,19 @@ public final class MachineCommand {
   /** Makes a change that relies on this host's files. Empty if the command has to decide again. */
   private Promise<Optional<Change>> whileLocked(Change change, Supplier<Promise<Boolean>> attempt) {
     return loop.<Optional<? extends MachineFiles.Lock>>call(files::lock)
-        .then(
-            lock ->
-                lock.isEmpty()
-                    ? pause(
-                        Program.named(
-                                "another process uses the files of %s on this host; if that is ./vmft up, end it")
-                            .formatted(name))
-                    : attempt
-                        .get()
-                        .handle(
-                            won ->
-                                loop.run(lock.get()::close)
-                                    .map(done -> Optional.of(change).filter(it -> won)),
-                            e -> loop.run(lock.get()::close).then(done -> Promise.failed(e))));
+        .then(lock ->
+            lock.isEmpty()
+                ? pause(
+                    Program.named(
+                            "another process uses the files of %s on this host; if that is ./vmft up, end it")
+                        .formatted(name))
+                : attempt
+                    .get()
+                    .handle(
+                        won ->
+                            loop.run(lock.get()::close)
+                                .map(done -> Optional.of(change).filter(it -> won)),
+                        e -> loop.run(lock.get()::close).then(done -> Promise.failed(e))));
   }
 
   /**
@@ -344,9 +339,8 @@ public final class MachineCommand {
             change,
             () ->
                 loop.call(() -> files.list(next, Item.COPY).containsAll(local.copies()))
-                    .then(
-                        unchanged ->
-                            unchanged ? prepareAndBoot(boot, machine, local) : Promise.of(false)));
+                    .then(unchanged ->
+                        unchanged ? prepareAndBoot(boot, machine, local) : Promise.of(false)));
       }
       made = prepareAndBoot(boot, machine, local);
     }
@@ -400,21 +394,20 @@ public final class MachineCommand {
     return cluster
         .store(boot.next().blueprint())
         .then(done -> persist(claim))
-        .then(
-            won -> {
-              if (!won) {
-                return undo(boot, machine, prepared.seed).map(done -> false);
-              }
-              if (machine.hasReplica()) {
-                context.note(
-                    "%s boots anew. What it had in memory on %s is given up.",
-                    name, machine.holder().host());
-              }
-              firstTerm =
-                  prepared.term; // if the description loses, no other command has replaced the run
-              MachineRecord claimed = machine.claimed(prepared.term, holder);
-              return persist(describe(claimed, boot.next(), Reliance.DESCRIPTION));
-            });
+        .then(won -> {
+          if (!won) {
+            return undo(boot, machine, prepared.seed).map(done -> false);
+          }
+          if (machine.hasReplica()) {
+            context.note(
+                "%s boots anew. What it had in memory on %s is given up.",
+                name, machine.holder().host());
+          }
+          firstTerm =
+              prepared.term; // if the description loses, no other command has replaced the run
+          MachineRecord claimed = machine.claimed(prepared.term, holder);
+          return persist(describe(claimed, boot.next(), Reliance.DESCRIPTION));
+        });
   }
 
   /** Deletes what a boot has prepared in vain. */
@@ -426,31 +419,25 @@ public final class MachineCommand {
             ? cluster
                 .read(name)
                 .map(it -> it.machine(name).currentCopies())
-                .then(
-                    current ->
-                        loop.run(
-                            () ->
-                                Disposal.deleteSeed(files, blueprint, seed.orElseThrow(), current)))
+                .then(current ->
+                    loop.run(
+                        () -> Disposal.deleteSeed(files, blueprint, seed.orElseThrow(), current)))
             : Promise.done();
-    return unseeded.then(
-        done ->
-            loop.run(
-                () -> {
-                  if (machine.described().isEmpty() && files.remembered().isEmpty()) {
-                    Disposal.deleteIfEmpty(files, blueprint);
-                  }
-                }));
+    return unseeded.then(done ->
+        loop.run(() -> {
+          if (machine.described().isEmpty() && files.remembered().isEmpty()) {
+            Disposal.deleteIfEmpty(files, blueprint);
+          }
+        }));
   }
 
   /** A claim without a verdict may still win, so a boot cannot simply be decided again. */
   private Promise<Boolean> persist(Write write) {
-    return Promise.repeat(
-        () ->
-            cluster
-                .write(write)
-                .map(Optional::of)
-                .recover(
-                    e -> e instanceof IOException ? pause(e.getMessage()) : Promise.failed(e)));
+    return Promise.repeat(() ->
+        cluster
+            .write(write)
+            .map(Optional::of)
+            .recover(e -> e instanceof IOException ? pause(e.getMessage()) : Promise.failed(e)));
   }
 
   private <T> Promise<Optional<T>> pause(String why) {

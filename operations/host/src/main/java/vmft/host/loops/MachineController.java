@@ -208,25 +208,21 @@ public final class MachineController {
     running = Optional.of(replica);
     return replica
         .runWith(runner)
-        .recover(
-            e -> {
-              reportFailure(seen.machine(), String.valueOf(e.getMessage()));
-              return Promise.failed(e);
-            })
-        .map(
-            end -> {
-              if (end.status().haltCause() == HaltCause.FAULT && !end.pauses()) {
-                reportFailure(seen.machine(), end.status().reason());
-              } else {
-                hasFailed = false;
-              }
-              running = Optional.empty();
-              notes.clear();
-              replaced = end.status().haltCause() == HaltCause.REPLACED;
-              return end.endsMachine() || !invited
-                  ? Optional.of(new Exit(Optional.of(end)))
-                  : AGAIN;
-            });
+        .recover(e -> {
+          reportFailure(seen.machine(), String.valueOf(e.getMessage()));
+          return Promise.failed(e);
+        })
+        .map(end -> {
+          if (end.status().haltCause() == HaltCause.FAULT && !end.pauses()) {
+            reportFailure(seen.machine(), end.status().reason());
+          } else {
+            hasFailed = false;
+          }
+          running = Optional.empty();
+          notes.clear();
+          replaced = end.status().haltCause() == HaltCause.REPLACED;
+          return end.endsMachine() || !invited ? Optional.of(new Exit(Optional.of(end))) : AGAIN;
+        });
   }
 
   /**
@@ -245,21 +241,20 @@ public final class MachineController {
 
   private Promise<Optional<Exit>> idle(Observation seen, Inventory local, NextStep step) {
     return takeIdleStep(context, files, seen, step)
-        .then(
-            done -> {
-              if (step instanceof NextStep.CleanUp) {
-                context.note("%s was removed.", name);
-                return Promise.of(IDLE);
-              }
-              if (!(step instanceof Wait wait)) {
-                poll = FIRST_POLL; // the other copy's host is about to report, too
-                return Promise.of(AGAIN);
-              }
-              return wait.reason() == Reason.NO_GUEST
-                  ? loop.call(() -> runner.findGuest(seen.blueprint()))
-                      .then(found -> found ? Promise.of(AGAIN) : waitFor(wait, seen, local))
-                  : waitFor(wait, seen, local);
-            });
+        .then(done -> {
+          if (step instanceof NextStep.CleanUp) {
+            context.note("%s was removed.", name);
+            return Promise.of(IDLE);
+          }
+          if (!(step instanceof Wait wait)) {
+            poll = FIRST_POLL; // the other copy's host is about to report, too
+            return Promise.of(AGAIN);
+          }
+          return wait.reason() == Reason.NO_GUEST
+              ? loop.call(() -> runner.findGuest(seen.blueprint()))
+                  .then(found -> found ? Promise.of(AGAIN) : waitFor(wait, seen, local))
+              : waitFor(wait, seen, local);
+        });
   }
 
   /** Takes a step that needs no replica. The caller holds the lock of the folder. */
@@ -272,11 +267,10 @@ public final class MachineController {
     Promise<Void> tidy =
         context
             .loop()
-            .run(
-                () -> {
-                  Disposal.deleteRemoved(files, machine.description().get());
-                  Disposal.deleteHalfCopy(context, files, seen, step);
-                });
+            .run(() -> {
+              Disposal.deleteRemoved(files, machine.description().get());
+              Disposal.deleteHalfCopy(context, files, seen, step);
+            });
     ClusterClient cluster = context.cluster();
     if (step instanceof NextStep.Report report) {
       Write progress = cluster.records().progress(machine.name(), report.record());
@@ -311,16 +305,15 @@ public final class MachineController {
         .store(blueprint)
         .then(done -> cluster.write(claim))
         .then(won -> won ? cluster.write(describe) : Promise.of(false))
-        .map(
-            won -> {
-              if (won) {
-                context.note(
-                    "An up has not finished replacing %s, so it boots %s.",
-                    machine.name(),
-                    blueprint.equals(now.blueprint()) ? "as it was" : "as that up wanted");
-              }
-              return null;
-            });
+        .map(won -> {
+          if (won) {
+            context.note(
+                "An up has not finished replacing %s, so it boots %s.",
+                machine.name(),
+                blueprint.equals(now.blueprint()) ? "as it was" : "as that up wanted");
+          }
+          return null;
+        });
   }
 
   private Promise<Optional<Exit>> waitFor(Wait wait, Observation seen, Inventory local) {
@@ -352,11 +345,10 @@ public final class MachineController {
     HostAndPort live = seen.machine().holder().address().orElseThrow();
     return runner
         .standBy(live, seen.blueprint(), local.hasGuest())
-        .then(
-            stillProtected -> {
-              poll = stillProtected ? POLL : FIRST_POLL;
-              return stillProtected ? Promise.of(AGAIN) : pause(poll);
-            });
+        .then(stillProtected -> {
+          poll = stillProtected ? POLL : FIRST_POLL;
+          return stillProtected ? Promise.of(AGAIN) : pause(poll);
+        });
   }
 
   /** A supervisor tries again by itself, and lets other hosts have their turn meanwhile. */

@@ -53,17 +53,16 @@ public final class Observer {
             && !machine.holder().store().isEmpty()
             && machine.holder().host().equals(context.cluster().self());
     return ask(machine.holder().address().filter(it -> !dead), patience)
-        .map(
-            holder ->
-                new Observation(
-                    fleet,
-                    machine,
-                    holder,
-                    watch.watched(),
-                    watch.vacant(
-                        holder
-                            .filter(it -> Placement.needsBackup(fleet, machine, it.status()))
-                            .isPresent())));
+        .map(holder ->
+            new Observation(
+                fleet,
+                machine,
+                holder,
+                watch.watched(),
+                watch.vacant(
+                    holder
+                        .filter(it -> Placement.needsBackup(fleet, machine, it.status()))
+                        .isPresent())));
   }
 
   private Promise<Optional<ReplicaReport>> ask(Optional<HostAndPort> address, Duration patience) {

@@ -59,25 +59,22 @@ public final class ReliefController {
   public Promise<Void> beforeFailover() {
     Observer observer = new Observer(context, name, false);
     Poll poll = new Poll(context);
-    return Promise.repeat(
-            () ->
-                observer
-                    .observe(false, ClusterClient.PATIENCE)
-                    .then(
-                        seen ->
-                            seen.holder()
-                                .map(ReplicaReport::status)
-                                .filter(ReplicaStatus::isProtected)
-                                .map(
-                                    live ->
-                                        beforeLeaving(
-                                            seen.fleet(),
-                                            live,
-                                            seen.machine().holder().host(),
-                                            Departure.DRAINING,
-                                            Duration.ZERO))
-                                .orElseGet(() -> Promise.of(Plain.PROCEED)))
-                    .then(step -> step == Plain.PROCEED ? Poll.done(step) : poll.<Step>again()))
+    return Promise.repeat(() ->
+            observer
+                .observe(false, ClusterClient.PATIENCE)
+                .then(seen ->
+                    seen.holder()
+                        .map(ReplicaReport::status)
+                        .filter(ReplicaStatus::isProtected)
+                        .map(live ->
+                            beforeLeaving(
+                                seen.fleet(),
+                                live,
+                                seen.machine().holder().host(),
+                                Departure.DRAINING,
+                                Duration.ZERO))
+                        .orElseGet(() -> Promise.of(Plain.PROCEED)))
+                .then(step -> step == Plain.PROCEED ? Poll.done(step) : poll.<Step>again()))
         .map(step -> null);
   }
 
@@ -182,15 +179,13 @@ public final class ReliefController {
           .handle(
               report -> Promise.of(Optional.ofNullable(report.obstacle())),
               e -> Promise.of(Optional.ofNullable(e.getMessage())))
-          .map(
-              obstacle -> {
-                obstacle.ifPresent(
-                    it ->
-                        notes.onceItLasts(
-                            "WAITING: the backup of %s on %s cannot leave yet: %s"
-                                .formatted(name, dismiss.backup().host(), it)));
-                return step;
-              });
+          .map(obstacle -> {
+            obstacle.ifPresent(it ->
+                notes.onceItLasts(
+                    "WAITING: the backup of %s on %s cannot leave yet: %s"
+                        .formatted(name, dismiss.backup().host(), it)));
+            return step;
+          });
     }
     return Promise.of(step);
   }

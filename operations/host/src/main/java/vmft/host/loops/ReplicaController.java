@@ -210,13 +210,12 @@ final class ReplicaController {
   private Promise<Void> stay(ReplicaStatus own) {
     return relief
         .whileStaying(records.fleet(), own)
-        .then(
-            step -> {
-              if (step == Relief.Plain.TAKE_OVER) {
-                replica.depose(own.term(), "the host of its primary has a bad link");
-              }
-              return step == Relief.Plain.DROP_BACKUP ? change(Kind.DROP_BACKUP) : Promise.done();
-            });
+        .then(step -> {
+          if (step == Relief.Plain.TAKE_OVER) {
+            replica.depose(own.term(), "the host of its primary has a bad link");
+          }
+          return step == Relief.Plain.DROP_BACKUP ? change(Kind.DROP_BACKUP) : Promise.done();
+        });
   }
 
   /** Gives up the machine's protection only if that is to stop, or no further backup will come. */
@@ -227,14 +226,13 @@ final class ReplicaController {
     return relief
         .beforeLeaving(
             records.fleet(), live, cluster.self(), departure(), loop.since(shuttingDownSince))
-        .then(
-            step -> {
-              if (step == Relief.Plain.SEEK || step == Relief.Plain.WAIT) {
-                stateSince = loop.now(); // the patience of a duty begins after the relief
-                return loop.delay(RELIEF_POLL);
-              }
-              return step == Relief.Plain.PROCEED ? change.get() : Promise.done();
-            });
+        .then(step -> {
+          if (step == Relief.Plain.SEEK || step == Relief.Plain.WAIT) {
+            stateSince = loop.now(); // the patience of a duty begins after the relief
+            return loop.delay(RELIEF_POLL);
+          }
+          return step == Relief.Plain.PROCEED ? change.get() : Promise.done();
+        });
   }
 
   /** A claim may never be answered. The next duty then follows from the replica's state. */
@@ -244,10 +242,9 @@ final class ReplicaController {
         .change(kind)
         .listen(
             obstacle -> {
-              obstacle.ifPresent(
-                  it ->
-                      notes.onceItLasts(
-                          "WAITING: %s cannot leave this host yet: %s".formatted(name, it)));
+              obstacle.ifPresent(it ->
+                  notes.onceItLasts(
+                      "WAITING: %s cannot leave this host yet: %s".formatted(name, it)));
               over.complete(null);
             },
             over::fail);
@@ -263,19 +260,17 @@ final class ReplicaController {
     ReplicaRequest drop = new ReplicaRequest(Kind.DROP_BACKUP, null);
     return cluster
         .status(live.get(), ANSWER)
-        .then(
-            report ->
-                report.status().term() > replica.status().term() || stopped
-                    ? Promise.done()
-                    : leave(
-                        report.status(),
-                        () -> cluster.order(live.get(), name, drop, ANSWER).map(after -> null)))
-        .recover(
-            e -> {
-              notes.onceItLasts(
-                  "WAITING: the backup of %s cannot leave yet: %s".formatted(name, e.getMessage()));
-              return Promise.done();
-            });
+        .then(report ->
+            report.status().term() > replica.status().term() || stopped
+                ? Promise.done()
+                : leave(
+                    report.status(),
+                    () -> cluster.order(live.get(), name, drop, ANSWER).map(after -> null)))
+        .recover(e -> {
+          notes.onceItLasts(
+              "WAITING: the backup of %s cannot leave yet: %s".formatted(name, e.getMessage()));
+          return Promise.done();
+        });
   }
 
   private Promise<Void> save() {

@@ -261,17 +261,15 @@ public final class ReplicaLifecycle {
     }
     // The machine starts without a store that has failed, and no recovery may wait for that one.
     return forked
-        .then(
-            won ->
-                storeFault
-                    .map(it -> StoreController.write(cluster, name(), it))
-                    .orElseGet(() -> Promise.of(true)))
-        .then(
-            recorded ->
-                recorded
-                    ? Promise.repeat(() -> verdictOn(claim))
-                    : Promise.failed(
-                        new IOException("the arbiter has not recorded that the store has failed")))
+        .then(won ->
+            storeFault
+                .map(it -> StoreController.write(cluster, name(), it))
+                .orElseGet(() -> Promise.of(true)))
+        .then(recorded ->
+            recorded
+                ? Promise.repeat(() -> verdictOn(claim))
+                : Promise.failed(
+                    new IOException("the arbiter has not recorded that the store has failed")))
         .then(won -> won ? label.set(memory).map(done -> true) : Promise.of(false));
   }
 
@@ -321,11 +319,10 @@ public final class ReplicaLifecycle {
               : label
                   .set(id)
                   .then(done -> context.loop().run(() -> files.commitSave(blueprint, id))))
-          .then(
-              done -> {
-                context.note("SAVED: %s continues on this host with its next start.", name());
-                return claimLast(end, holder().saved(), LAST_CLAIM);
-              })
+          .then(done -> {
+            context.note("SAVED: %s continues on this host with its next start.", name());
+            return claimLast(end, holder().saved(), LAST_CLAIM);
+          })
           .map(verdict -> end.asPause());
     }
     if (end.status().state() == ReplicaState.POWERED_OFF

@@ -161,16 +161,13 @@ final class ReplicaRecords {
         .then(done -> when(renews, () -> recordBackup(status)))
         .then(done -> when(newCopy, () -> recordCopy(status.term())))
         .then(done -> when(reads, this::read))
-        .then(
-            done ->
-                when(
-                    !deletedOutdated && (follows || status.state().isLive()), this::deleteOutdated))
+        .then(done ->
+            when(!deletedOutdated && (follows || status.state().isLive()), this::deleteOutdated))
         .then(done -> when(reports, () -> reportProgress(status.term())))
-        .recover(
-            failure -> {
-              hasNews = true; // the replica itself warns of a missing majority
-              return loop.delay(RETRY);
-            });
+        .recover(failure -> {
+          hasNews = true; // the replica itself warns of a missing majority
+          return loop.delay(RETRY);
+        });
   }
 
   private Promise<Void> when(boolean due, Supplier<Promise<Void>> step) {
@@ -200,42 +197,38 @@ final class ReplicaRecords {
     return cluster
         .read(name)
         .map(latest -> latest.machine(name))
-        .then(
-            machine -> {
-              Copies copies = machine.copies();
-              Optional<Copy> own =
-                  copy.isEmpty() && store.isEmpty()
-                      ? Optional.of(new Copy(files.host(), ONLY_MEMORY))
-                      : copies.on(files.host());
-              boolean counts =
-                  own.isPresent()
-                      && machine.term() == term
-                      && machine.has(it -> it.life().equals(blueprint.life()));
-              reportedAt = loop.now();
-              if (!counts) {
-                reportedTerm = term;
-                return Promise.done();
-              }
-              Item item = copies.areStores() ? Item.STORE : Item.COPY;
-              return loop.call(() -> files.progress(blueprint, item, own.get().id()))
-                  .then(
-                      has ->
-                          when(
-                              true, () -> report(machine.nextReport(own.get(), has, false), term)));
-            });
+        .then(machine -> {
+          Copies copies = machine.copies();
+          Optional<Copy> own =
+              copy.isEmpty() && store.isEmpty()
+                  ? Optional.of(new Copy(files.host(), ONLY_MEMORY))
+                  : copies.on(files.host());
+          boolean counts =
+              own.isPresent()
+                  && machine.term() == term
+                  && machine.has(it -> it.life().equals(blueprint.life()));
+          reportedAt = loop.now();
+          if (!counts) {
+            reportedTerm = term;
+            return Promise.done();
+          }
+          Item item = copies.areStores() ? Item.STORE : Item.COPY;
+          return loop.call(() -> files.progress(blueprint, item, own.get().id()))
+              .then(
+                  has -> when(true, () -> report(machine.nextReport(own.get(), has, false), term)));
+        });
   }
 
   private Promise<Void> report(Optional<ProgressRecord> news, long term) {
     return news.map(it -> cluster.write(cluster.records().progress(name, it)))
         .orElseGet(() -> Promise.of(true))
-        .then(
-            won ->
-                when(
-                    won && term > reportedTerm,
-                    () -> {
-                      reportedTerm = term;
-                      return changeFiles(() -> files.setRecordedTerm(blueprint, term));
-                    }));
+        .then(won ->
+            when(
+                won && term > reportedTerm,
+                () -> {
+                  reportedTerm = term;
+                  return changeFiles(() -> files.setRecordedTerm(blueprint, term));
+                }));
   }
 
   /** The first record of a term is the one that older releases read, so each backup tries that. */
@@ -256,31 +249,29 @@ final class ReplicaRecords {
             : cluster.records().backup(name, term, backup);
     return cluster
         .attempt(record, ReplicaController.ANSWER)
-        .then(
-            verdict -> {
-              if (verdict == Verdict.LOST && !second && !status.roster().heir().isEmpty()) {
-                secondInTerm = term;
-                return recordBackup(status);
-              }
-              if (verdict != Verdict.UNKNOWN) {
-                renewedAt = began;
-                backupTerm = term;
-              }
-              return Promise.done();
-            });
+        .then(verdict -> {
+          if (verdict == Verdict.LOST && !second && !status.roster().heir().isEmpty()) {
+            secondInTerm = term;
+            return recordBackup(status);
+          }
+          if (verdict != Verdict.UNKNOWN) {
+            renewedAt = began;
+            backupTerm = term;
+          }
+          return Promise.done();
+        });
   }
 
   private Promise<Void> recordCopy(long term) {
     KnownCopy known = new KnownCopy(copy.orElseThrow(), blueprint.life(), term);
     return cluster
         .attempt(cluster.records().copy(name, known), ReplicaController.ANSWER)
-        .map(
-            verdict -> {
-              if (verdict != Verdict.UNKNOWN) {
-                copyRecordedTerm = term;
-              }
-              return null;
-            });
+        .map(verdict -> {
+          if (verdict != Verdict.UNKNOWN) {
+            copyRecordedTerm = term;
+          }
+          return null;
+        });
   }
 
   private Promise<Void> read() {
@@ -288,11 +279,10 @@ final class ReplicaRecords {
     readAt = loop.now();
     return cluster
         .read(name)
-        .then(
-            latest -> {
-              fleet = latest;
-              return loop.run(() -> replica.useGateways(latest));
-            })
+        .then(latest -> {
+          fleet = latest;
+          return loop.run(() -> replica.useGateways(latest));
+        })
         // No host recovers a machine without a description, so the lapse comes first.
         .then(done -> when(store.isPresent(), () -> store.get().remind(fleet.machine(name))))
         .then(done -> when(true, this::keepDescription));
@@ -318,10 +308,9 @@ final class ReplicaRecords {
   /** A replica runs here, so saved memory and other stores, copies and guests are out of date. */
   private Promise<Void> deleteOutdated() {
     deletedOutdated = true;
-    return changeFiles(
-        () -> {
-          disposal.onReplicaRuns();
-          replica.pruneGuests();
-        });
+    return changeFiles(() -> {
+      disposal.onReplicaRuns();
+      replica.pruneGuests();
+    });
   }
 }

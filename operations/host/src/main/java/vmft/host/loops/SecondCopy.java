@@ -35,22 +35,21 @@ record SecondCopy(LoopContext context, MachineFiles files, Observation seen, Fet
     return context
         .cluster()
         .original(step.at(), machine.name(), step.files())
-        .then(
-            original -> {
-              if (!isAsReported(original)) {
-                return Promise.failed(
-                    new IOException(
-                        "the files of %s on %s are not those that it has reported"
-                            .formatted(machine.name(), step.host())));
-              }
-              // A keeper that has lost files first stops counting, and then is a candidate.
-              return machine.keepers().contains(files.host())
-                  ? keepOnlySource().map(next -> null)
-                  : context
-                      .loop()
-                      .<BackupRecord>call(() -> copy(original))
-                      .then(own -> record(own, original));
-            });
+        .then(original -> {
+          if (!isAsReported(original)) {
+            return Promise.failed(
+                new IOException(
+                    "the files of %s on %s are not those that it has reported"
+                        .formatted(machine.name(), step.host())));
+          }
+          // A keeper that has lost files first stops counting, and then is a candidate.
+          return machine.keepers().contains(files.host())
+              ? keepOnlySource().map(next -> null)
+              : context
+                  .loop()
+                  .<BackupRecord>call(() -> copy(original))
+                  .then(own -> record(own, original));
+        });
   }
 
   private boolean isAsReported(Original original) {
@@ -113,16 +112,14 @@ record SecondCopy(LoopContext context, MachineFiles files, Observation seen, Fet
             ? Promise.of(Optional.of(seen.machine()))
             : keepOnlySource();
     return vacant
-        .then(
-            it ->
-                it.isEmpty()
-                    ? Promise.of(false)
-                    : cluster.write(cluster.records().keeper(it.get(), own)))
-        .then(
-            won ->
-                won
-                    ? cluster.read(name).then(it -> report(it.machine(name), original))
-                    : Promise.done());
+        .then(it ->
+            it.isEmpty()
+                ? Promise.of(false)
+                : cluster.write(cluster.records().keeper(it.get(), own)))
+        .then(won ->
+            won
+                ? cluster.read(name).then(it -> report(it.machine(name), original))
+                : Promise.done());
   }
 
   /**
@@ -142,13 +139,10 @@ record SecondCopy(LoopContext context, MachineFiles files, Observation seen, Fet
         .nextReport(own, original.progress(copies.areStores() ? Item.STORE : Item.COPY), true)
         .map(it -> cluster.write(cluster.records().progress(machine.name(), it)))
         .orElseGet(() -> Promise.of(true))
-        .then(
-            won ->
-                won
-                    ? context
-                        .loop()
-                        .run(() -> files.setRecordedTerm(seen.blueprint(), machine.term()))
-                    : Promise.done());
+        .then(won ->
+            won
+                ? context.loop().run(() -> files.setRecordedTerm(seen.blueprint(), machine.term()))
+                : Promise.done());
   }
 
   /** Returns the machine in the next term; empty if that claim has lost. */

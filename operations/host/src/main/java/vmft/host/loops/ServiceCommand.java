@@ -88,18 +88,17 @@ public final class ServiceCommand {
    */
   public Promise<UpRequest> makeWayFor(UpRequest request, boolean hostsStay) {
     Poll poll = new Poll(context);
-    return Promise.repeat(
-            () ->
-                command
-                    .observe(true)
-                    .handle(
-                        seen -> awaitAnswer(seen, request, poll),
-                        e -> {
-                          poll.restart();
-                          return hostsStay
-                              ? command.<Observation>awaitMajority(e, !request.detach())
-                              : Promise.<Optional<Observation>>failed(e);
-                        }))
+    return Promise.repeat(() ->
+            command
+                .observe(true)
+                .handle(
+                    seen -> awaitAnswer(seen, request, poll),
+                    e -> {
+                      poll.restart();
+                      return hostsStay
+                          ? command.<Observation>awaitMajority(e, !request.detach())
+                          : Promise.<Optional<Observation>>failed(e);
+                    }))
         .handle(
             seen -> decide(seen, request),
             // Hosts that end with their machine may be gone, and then nothing is in the way.
@@ -124,10 +123,9 @@ public final class ServiceCommand {
           context
               .loop()
               .call(() -> prepare(plan, seen.blueprint()))
-              .then(
-                  it ->
-                      endRun(it.boot, hostsFinish)
-                          .map(off -> stillStocked(it.hosts, seen, hostsFinish)))
+              .then(it ->
+                  endRun(it.boot, hostsFinish)
+                      .map(off -> stillStocked(it.hosts, seen, hostsFinish)))
               .map(request::booting);
     };
   }
@@ -194,13 +192,12 @@ public final class ServiceCommand {
                 "its guest does not answer. To boot it anyway: ./vmft stop %s, then repeat this command with --new --discard-memory")
             .formatted(name);
     return announced
-        .then(
-            done -> {
-              context.note(
-                  "Stopping its services. If this command is interrupted once they end, %s %s.",
-                  name, hostsFinish ? "boots by itself" : "stays off until you repeat it");
-              return powerOff();
-            })
+        .then(done -> {
+          context.note(
+              "Stopping its services. If this command is interrupted once they end, %s %s.",
+              name, hostsFinish ? "boots by itself" : "stays off until you repeat it");
+          return powerOff();
+        })
         .then(off -> off ? Promise.done() : Promise.failed(new IOException(silent)));
   }
 
@@ -211,11 +208,10 @@ public final class ServiceCommand {
    */
   public Promise<Boolean> powerOff() {
     Poll poll = new Poll(context);
-    return Promise.repeat(
-        () ->
-            command
-                .unlessClone(context.cluster().read(name))
-                .then(it -> awaitOff(it.machine(name), poll)));
+    return Promise.repeat(() ->
+        command
+            .unlessClone(context.cluster().read(name))
+            .then(it -> awaitOff(it.machine(name), poll)));
   }
 
   private Promise<Optional<Boolean>> awaitOff(MachineRecord machine, Poll poll) {
@@ -273,19 +269,14 @@ public final class ServiceCommand {
     Poll poll = new Poll(context);
     Poll running = new Poll(context);
     Duration settled = isUpdate ? UPDATE_SETTLED : SETTLED;
-    return Promise.repeat(
-        () ->
-            context
-                .loop()
-                .call(() -> watch.awaitSteady(settled))
-                .then(
-                    steady ->
-                        command
-                            .observe(false)
-                            .then(
-                                it ->
-                                    awaitStart(
-                                        it, poll, running, steady ? Duration.ZERO : settled))));
+    return Promise.repeat(() ->
+        context
+            .loop()
+            .call(() -> watch.awaitSteady(settled))
+            .then(steady ->
+                command
+                    .observe(false)
+                    .then(it -> awaitStart(it, poll, running, steady ? Duration.ZERO : settled))));
   }
 
   /**

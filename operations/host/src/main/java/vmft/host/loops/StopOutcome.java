@@ -23,11 +23,10 @@ public record StopOutcome(LoopContext context, String name) {
    */
   public Promise<String> await(boolean secondCopy) {
     return poll(this::awaitEnd)
-        .then(
-            machine ->
-                secondCopy && !machine.hasReplica()
-                    ? poll(this::awaitCopy).map(hosts -> Advice.stopped(machine, hosts))
-                    : Promise.of(Advice.stopped(machine, List.of())));
+        .then(machine ->
+            secondCopy && !machine.hasReplica()
+                ? poll(this::awaitCopy).map(hosts -> Advice.stopped(machine, hosts))
+                : Promise.of(Advice.stopped(machine, List.of())));
   }
 
   private <T> Promise<T> poll(BiFunction<Fleet, Poll, Promise<Optional<T>>> step) {
@@ -46,10 +45,8 @@ public record StopOutcome(LoopContext context, String name) {
     String obstacle =
         fleet
             .obstacleToSaving(machine)
-            .map(
-                it ->
-                    Program.named(", but %s. To let it run on: ./vmft start %s")
-                        .formatted(it, name))
+            .map(it ->
+                Program.named(", but %s. To let it run on: ./vmft start %s").formatted(it, name))
             .orElse("");
     return poll.again("WAITING: %s saves %s%s", machine.holder().host(), name, obstacle);
   }

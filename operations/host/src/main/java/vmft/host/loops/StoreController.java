@@ -107,16 +107,15 @@ final class StoreController {
    */
   private Promise<Void> lapse(MachineRecord machine, String why) {
     return write(cluster, name, machine.nextRecord(store, State.LAPSED, why))
-        .then(
-            won -> {
-              if (!won || stopped) {
-                return Promise.done();
-              }
-              context.note(
-                  "WARNING: the store of %s in %s has failed: %s. The machine runs on without it.",
-                  name, location, why);
-              return replica.onStoreLapsed();
-            });
+        .then(won -> {
+          if (!won || stopped) {
+            return Promise.done();
+          }
+          context.note(
+              "WARNING: the store of %s in %s has failed: %s. The machine runs on without it.",
+              name, location, why);
+          return replica.onStoreLapsed();
+        });
   }
 
   private Promise<Void> keep(MachineRecord machine) {
@@ -125,14 +124,13 @@ final class StoreController {
       return Promise.done();
     }
     return write(cluster, name, machine.nextRecord(store, State.KEPT, ""))
-        .map(
-            won -> {
-              recordedAsKept = won;
-              if (won) {
-                context.note("This host keeps a store of %s again.", name);
-              }
-              return null;
-            });
+        .map(won -> {
+          recordedAsKept = won;
+          if (won) {
+            context.note("This host keeps a store of %s again.", name);
+          }
+          return null;
+        });
   }
 
   /** Returns whether the arbiter is known to have the record. */

@@ -173,29 +173,25 @@ public final class Supervisor {
       turn =
           reap(fleet)
               // A look at the lock takes it for a moment, which would turn a new child away.
-              .then(
-                  done ->
-                      loop.call(
-                          () -> new Folder(files.exists(), child != null || files.isLocked())))
-              .then(
-                  folder -> {
-                    if (!folder.locked
-                        || fleet.hasAllBackups(machine)
-                        || machine.backupHosts().contains(files.host())) {
-                      joins.ended(name);
-                    }
-                    if (folder.locked) {
-                      hasServed |=
-                          machine.hasReplicaOn(files.host())
-                              && !machine.isSilentFor(HostFacts.DEAD);
-                      return deliver(news, machine);
-                    }
-                    return needsAttention(fleet, machine, folder.exists)
-                        ? observer
-                            .observe(fleet, began, ended, ClusterClient.PATIENCE)
-                            .then(this::decide)
-                        : Promise.done();
-                  });
+              .then(done ->
+                  loop.call(() -> new Folder(files.exists(), child != null || files.isLocked())))
+              .then(folder -> {
+                if (!folder.locked
+                    || fleet.hasAllBackups(machine)
+                    || machine.backupHosts().contains(files.host())) {
+                  joins.ended(name);
+                }
+                if (folder.locked) {
+                  hasServed |=
+                      machine.hasReplicaOn(files.host()) && !machine.isSilentFor(HostFacts.DEAD);
+                  return deliver(news, machine);
+                }
+                return needsAttention(fleet, machine, folder.exists)
+                    ? observer
+                        .observe(fleet, began, ended, ClusterClient.PATIENCE)
+                        .then(this::decide)
+                    : Promise.done();
+              });
       turn.listen(
           done -> {},
           e ->
@@ -225,18 +221,17 @@ public final class Supervisor {
       // One quick failure may be a lost race with another host, and the next attempt is near.
       boolean isTelling = lasted ? !hasServed : backoff > FIRST_BACKOFF;
       return loop.call(exited::lastWords)
-          .map(
-              words -> {
-                context.note(
-                    "The replica of %s has ended with %s; see %s. Its last line: %s",
-                    name, how, exited.log(), words);
-                if (isTelling && !Obstacle.isLostRace(words)) {
-                  String why = code.getAsInt() > SIGNALS || words.isEmpty() ? how : words;
-                  survey.onFailure(fleet.machine(name), Obstacle.ofReplica(why));
-                }
-                survey.onRead(fleet);
-                return null;
-              });
+          .map(words -> {
+            context.note(
+                "The replica of %s has ended with %s; see %s. Its last line: %s",
+                name, how, exited.log(), words);
+            if (isTelling && !Obstacle.isLostRace(words)) {
+              String why = code.getAsInt() > SIGNALS || words.isEmpty() ? how : words;
+              survey.onFailure(fleet.machine(name), Obstacle.ofReplica(why));
+            }
+            survey.onRead(fleet);
+            return null;
+          });
     }
 
     private <T> Promise<T> reportingFailure(Observation seen, Promise<T> attempt) {
@@ -323,13 +318,10 @@ public final class Supervisor {
         }
         fetchedAt = loop.now();
       }
-      return loop.<Optional<? extends MachineFiles.Lock>>call(
-              () ->
-                  files.exists()
-                          || step instanceof NextStep.Report
-                          || step instanceof NextStep.Fetch
-                      ? files.lock()
-                      : Optional.empty())
+      return loop.<Optional<? extends MachineFiles.Lock>>call(() ->
+              files.exists() || step instanceof NextStep.Report || step instanceof NextStep.Fetch
+                  ? files.lock()
+                  : Optional.empty())
           .then(lock -> lock.isEmpty() ? Promise.done() : takeIdleStep(lock.get(), seen, step));
     }
 
@@ -350,11 +342,10 @@ public final class Supervisor {
       changedAt = loop.now();
       hasServed = false;
       return loop.call(() -> host.launch(name))
-          .map(
-              started -> {
-                child = started;
-                return null;
-              });
+          .map(started -> {
+            child = started;
+            return null;
+          });
     }
 
     private Promise<Void> takeIdleStep(MachineFiles.Lock lock, Observation seen, NextStep step) {

@@ -189,16 +189,14 @@ public final class Surveyor {
           fleet.host(files.host()).flatMap(HostRecord::facts).stream().anyMatch(HostFacts::witness);
       Blueprint blueprint = machine.description().orElseThrow().blueprint();
       return (hasEnded || hasHalfCopy ? findHalfCopy(blueprint, hasEnded) : Promise.done())
-          .then(
-              done ->
-                  isWitness || machine.described().isEmpty()
-                      ? Promise.of(Optional.<Obstacle>empty())
-                      : find(machine, blueprint))
-          .map(
-              obstacle -> {
-                found = obstacle;
-                return null;
-              });
+          .then(done ->
+              isWitness || machine.described().isEmpty()
+                  ? Promise.of(Optional.<Obstacle>empty())
+                  : find(machine, blueprint))
+          .map(obstacle -> {
+            found = obstacle;
+            return null;
+          });
     }
 
     private Promise<Optional<Obstacle>> find(MachineRecord machine, Blueprint blueprint) {
@@ -211,31 +209,28 @@ public final class Surveyor {
       if (!machine.isDetached()) {
         return ofRoom; // an up in the foreground has its own process, release and names of bridges
       }
-      return ofRoom.then(
-          first ->
-              askRelease(machine, live)
-                  .then(done -> loop.call(() -> ofService(machine, blueprint)))
-                  .map(last -> first.or(() -> ofRelease).or(() -> last)));
+      return ofRoom.then(first ->
+          askRelease(machine, live)
+              .then(done -> loop.call(() -> ofService(machine, blueprint)))
+              .map(last -> first.or(() -> ofRelease).or(() -> last)));
     }
 
     /**
      * @param isNew whether a copy may have ended since the last look
      */
     private Promise<Void> findHalfCopy(Blueprint blueprint, boolean isNew) {
-      return loop.<Optional<Room>>call(
-              () ->
-                  files.halfCopies(blueprint).isEmpty()
-                      ? Optional.empty()
-                      : Optional.of(files.room(blueprint)))
-          .map(
-              room -> {
-                hasHalfCopy = room.isPresent();
-                if (isNew && room.filter(Room::isExhausted).isPresent()) {
-                  tooFewBytes = room.get().totalBytes();
-                  tooFewAt = loop.now();
-                }
-                return null;
-              });
+      return loop.<Optional<Room>>call(() ->
+              files.halfCopies(blueprint).isEmpty()
+                  ? Optional.empty()
+                  : Optional.of(files.room(blueprint)))
+          .map(room -> {
+            hasHalfCopy = room.isPresent();
+            if (isNew && room.filter(Room::isExhausted).isPresent()) {
+              tooFewBytes = room.get().totalBytes();
+              tooFewAt = loop.now();
+            }
+            return null;
+          });
     }
 
     /**
@@ -245,13 +240,12 @@ public final class Surveyor {
     private Promise<Optional<Obstacle>> ofRoom(Blueprint blueprint, Optional<HostAndPort> live) {
       long most = Math.max(tooFewBytes, Room.neededBy(blueprint, Long.MAX_VALUE));
       return loop.call(() -> most == 0 || new Room(files.freeBytes(), 0).obstacleTo(most).isEmpty())
-          .then(
-              ample ->
-                  ample
-                      ? Promise.of(Optional.empty())
-                      : askNeed(blueprint, live)
-                          .then(done -> loop.call(() -> files.room(blueprint)))
-                          .map(it -> it.obstacleTo(Math.max(neededBytes, tooFewBytes))));
+          .then(ample ->
+              ample
+                  ? Promise.of(Optional.empty())
+                  : askNeed(blueprint, live)
+                      .then(done -> loop.call(() -> files.room(blueprint)))
+                      .map(it -> it.obstacleTo(Math.max(neededBytes, tooFewBytes))));
     }
 
     private Promise<Void> askNeed(Blueprint blueprint, Optional<HostAndPort> live) {
@@ -315,15 +309,13 @@ public final class Surveyor {
       writtenVersion = next.version();
       return cluster
           .write(cluster.records().obstacle(name, files.host(), next))
-          .map(
-              won -> {
-                if (won && isNews) {
-                  context.note(
-                      "WARNING: this host is no spare for %s: it %s.",
-                      name, now.orElseThrow().text());
-                }
-                return null;
-              });
+          .map(won -> {
+            if (won && isNews) {
+              context.note(
+                  "WARNING: this host is no spare for %s: it %s.", name, now.orElseThrow().text());
+            }
+            return null;
+          });
     }
   }
 }

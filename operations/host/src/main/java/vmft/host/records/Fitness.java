@@ -42,10 +42,9 @@ public record Fitness(HostRecord host, MachineRecord machine) {
   /** The obstacle as a sentence with the host's name, unless status has another line for it. */
   public Optional<String> complaint() {
     return obstacle()
-        .filter(
-            it ->
-                it.kind().isReported()
-                    || (it.kind() == Kind.MEMORY && !machine.hasReplicaOn(host.name())))
+        .filter(it ->
+            it.kind().isReported()
+                || (it.kind() == Kind.MEMORY && !machine.hasReplicaOn(host.name())))
         .map(this::sentence);
   }
 
@@ -65,11 +64,10 @@ public record Fitness(HostRecord host, MachineRecord machine) {
     }
     return host.disk()
         .filter(HostDisk::isSick)
-        .map(
-            it ->
-                new Obstacle(
-                    it.isUnusable() ? Kind.DISK : Kind.DAMAGING_DISK,
-                    "has a disk that " + it.state().text));
+        .map(it ->
+            new Obstacle(
+                it.isUnusable() ? Kind.DISK : Kind.DAMAGING_DISK,
+                "has a disk that " + it.state().text));
   }
 
   /** An {@code up} in the foreground runs the replica itself, with its own rights and release. */
@@ -89,11 +87,10 @@ public record Fitness(HostRecord host, MachineRecord machine) {
     int needed = machine.description().map(it -> it.blueprint().memoryMiB()).orElse(0);
     return host.present()
         .filter(it -> it.freeMiB() < needed)
-        .flatMap(
-            it ->
-                found(
-                    Kind.MEMORY,
-                    "has %d MiB of free memory, and needs %d".formatted(it.freeMiB(), needed)));
+        .flatMap(it ->
+            found(
+                Kind.MEMORY,
+                "has %d MiB of free memory, and needs %d".formatted(it.freeMiB(), needed)));
   }
 
   private static Optional<Obstacle> found(Kind kind, String text) {

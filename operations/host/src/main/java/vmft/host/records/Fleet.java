@@ -201,13 +201,12 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     return hosts.stream()
         .filter(host -> !machine.hasReplicaOn(host.name()))
         .map(host -> new Fitness(host, machine))
-        .flatMap(
-            fitness ->
-                fitness
-                    .obstacle()
-                    .filter(it -> it.kind() != Obstacle.Kind.WITNESS)
-                    .map(fitness::sentence)
-                    .stream())
+        .flatMap(fitness ->
+            fitness
+                .obstacle()
+                .filter(it -> it.kind() != Obstacle.Kind.WITNESS)
+                .map(fitness::sentence)
+                .stream())
         .toList();
   }
 
@@ -230,10 +229,9 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
   public Optional<String> obstacleToAmd64() {
     return hostBeforeAmd64()
         .map(it -> it + " runs release 1.1 or earlier")
-        .or(
-            () ->
-                hostWith(it -> it.amd64() == HostFacts.Amd64.NO && !it.witness())
-                    .map(it -> it + " cannot run amd64"));
+        .or(() ->
+            hostWith(it -> it.amd64() == HostFacts.Amd64.NO && !it.witness())
+                .map(it -> it + " cannot run amd64"));
   }
 
   private Optional<String> hostWith(Predicate<HostFacts> fact) {

@@ -80,11 +80,10 @@ public record Obstacle(Kind kind, String text) {
     /** Semicolons separate fields, so bars stand for those of the text. */
     String text() {
       return obstacle
-          .map(
-              it ->
-                  Fields.of(it.kind.name().toLowerCase(Locale.ROOT))
-                      .put("why", it.text.replace(';', '|'))
-                      .toString())
+          .map(it ->
+              Fields.of(it.kind.name().toLowerCase(Locale.ROOT))
+                  .put("why", it.text.replace(';', '|'))
+                  .toString())
           .orElse(CLEAR);
     }
 

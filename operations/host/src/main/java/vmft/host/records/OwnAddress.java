@@ -32,16 +32,13 @@ public final class OwnAddress {
       }
     }
     return hostsWith(Support.OLD_RELEASE, fleet)
-        .map(
-            it ->
-                "the release on %s needs a bridge for that; upgrade vmft there, or use --publish"
-                    .formatted(it))
-        .or(
-            () ->
-                hostsWith(Support.LACKS_RIGHTS, fleet)
-                    .filter(it -> detached)
-                    .map(
-                        it -> Program.named("./vmft host on ") + it + " " + Refusals.LACKS_RIGHTS));
+        .map(it ->
+            "the release on %s needs a bridge for that; upgrade vmft there, or use --publish"
+                .formatted(it))
+        .or(() ->
+            hostsWith(Support.LACKS_RIGHTS, fleet)
+                .filter(it -> detached)
+                .map(it -> Program.named("./vmft host on ") + it + " " + Refusals.LACKS_RIGHTS));
   }
 
   /** The fixed addresses of a machine, also on a bridge. */

@@ -35,15 +35,14 @@ public record ProgressRecord(
   static Optional<ProgressRecord> parse(String text, long version) {
     Fields fields = Fields.parse(text);
     return Copy.parse(fields.get("copy"))
-        .map(
-            copy ->
-                new ProgressRecord(
-                    copy,
-                    fields.get("life"),
-                    Progress.parse(fields.get("has")),
-                    Progress.parse(fields.get("reached")),
-                    fields.number("term"),
-                    fields.flag("ended"),
-                    version));
+        .map(copy ->
+            new ProgressRecord(
+                copy,
+                fields.get("life"),
+                Progress.parse(fields.get("has")),
+                Progress.parse(fields.get("reached")),
+                fields.number("term"),
+                fields.flag("ended"),
+                version));
   }
 }

@@ -274,12 +274,10 @@ public final class Records {
     return records.stream()
         .filter(record -> keyOf(record).endsWith(WANT))
         .map(record -> record.claim().claimant())
-        .flatMap(
-            text ->
-                Stream.concat(
-                    Texts.namedBy(text).stream(),
-                    Stream.of(Fields.parse(text).get("next"))
-                        .filter(it -> it.matches("[0-9a-f]+"))))
+        .flatMap(text ->
+            Stream.concat(
+                Texts.namedBy(text).stream(),
+                Stream.of(Fields.parse(text).get("next")).filter(it -> it.matches("[0-9a-f]+"))))
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
@@ -456,16 +454,15 @@ public final class Records {
     Blueprint blueprint = blueprints.get(fields.get("blueprint"));
     return Stream.of(Description.Wanted.values())
         .filter(wanted -> blueprint != null && wanted.name().equalsIgnoreCase(fields.word()))
-        .map(
-            it ->
-                new Description(
-                    numberOf(record),
-                    it,
-                    fields.flag("detached"),
-                    blueprint,
-                    fields.flag("replacing"),
-                    Optional.ofNullable(blueprints.get(fields.get("next"))),
-                    fields.number("backups") > 1 ? 2 : 1))
+        .map(it ->
+            new Description(
+                numberOf(record),
+                it,
+                fields.flag("detached"),
+                blueprint,
+                fields.flag("replacing"),
+                Optional.ofNullable(blueprints.get(fields.get("next"))),
+                fields.number("backups") > 1 ? 2 : 1))
         .findFirst();
   }
 

@@ -19,11 +19,10 @@ class ThreadLoopTest {
   void stepsContinueWhileAJobBlocks() throws Exception {
     CountDownLatch step = new CountDownLatch(1);
     boolean ran =
-        loop.await(
-            () -> {
-              loop.after(Duration.ZERO, step::countDown);
-              return loop.call(() -> step.await(1, TimeUnit.MINUTES));
-            });
+        loop.await(() -> {
+          loop.after(Duration.ZERO, step::countDown);
+          return loop.call(() -> step.await(1, TimeUnit.MINUTES));
+        });
 
     assertThat(ran).isTrue();
   }
@@ -50,10 +49,9 @@ class ThreadLoopTest {
     Supplier<Promise<String>> broken =
         () ->
             loop.delay(Duration.ZERO)
-                .<String>map(
-                    over -> {
-                      throw bug;
-                    })
+                .<String>map(over -> {
+                  throw bug;
+                })
                 .recover(e -> Promise.of("handled"));
 
     assertThatThrownBy(() -> loop.await(broken)).isSameAs(bug);

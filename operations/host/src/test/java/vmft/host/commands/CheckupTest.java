@@ -19,11 +19,11 @@ class CheckupTest {
       delimiter = '|',
       textBlock =
           """
-      127.0.0.1 | 127.0.0.1 | 0.0.0.0:7000:7000/udp                 | 0.0.0.0:7000/udp
-      127.0.0.1 | 127.0.0.1 | 127.0.0.1:7000:7000/udp               | 127.0.0.1:7000/udp
-      one       | two       | 0.0.0.0:81:1/tcp 0.0.0.0:82:2/tcp     | one:81-82, two:81-82
-      one       | two       | 127.0.0.1:81:1/tcp [::1]:82:2/tcp     | 127.0.0.1:81, [::1]:82
-      """)
+          127.0.0.1 | 127.0.0.1 | 0.0.0.0:7000:7000/udp                 | 0.0.0.0:7000/udp
+          127.0.0.1 | 127.0.0.1 | 127.0.0.1:7000:7000/udp               | 127.0.0.1:7000/udp
+          one       | two       | 0.0.0.0:81:1/tcp 0.0.0.0:82:2/tcp     | one:81-82, two:81-82
+          one       | two       | 127.0.0.1:81:1/tcp [::1]:82:2/tcp     | 127.0.0.1:81, [::1]:82
+          """)
   void clientsAreToldWhereAPortListens(String a, String b, String ports, String expected) {
     Fleet fleet = new Fleet(List.of(host("a", a), host("b", b)), Map.of());
 

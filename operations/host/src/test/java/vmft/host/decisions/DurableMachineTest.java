@@ -65,10 +65,9 @@ class DurableMachineTest {
   private static String status(Situation at, Optional<Durability.Report> store) {
     Function<ReplicaState, Optional<Health.Sighting>> seen =
         state ->
-            store.map(
-                it ->
-                    new Health.Sighting(
-                        at.status(state), Optional.of(new Reach(true, List.of(), null, it))));
+            store.map(it ->
+                new Health.Sighting(
+                    at.status(state), Optional.of(new Reach(true, List.of(), null, it))));
     Health.Evidence evidence =
         new Health.Evidence(
             at.fleet(),

@@ -26,13 +26,12 @@ class TestPortsTest {
   @Test
   void portsOpenWhileAnotherThreadStartsProcesses() throws Exception {
     FutureTask<Void> starts =
-        new FutureTask<>(
-            () -> {
-              for (int i = 0; i < 200; i++) {
-                new ProcessBuilder("true").start().waitFor();
-              }
-              return null;
-            });
+        new FutureTask<>(() -> {
+          for (int i = 0; i < 200; i++) {
+            new ProcessBuilder("true").start().waitFor();
+          }
+          return null;
+        });
     Daemon.start("starts", starts);
     do {
       try (TestPorts ports = TestPorts.open("127.0.0.1", 0)) {

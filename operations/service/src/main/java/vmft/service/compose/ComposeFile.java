@@ -94,17 +94,15 @@ public final class ComposeFile {
           count == 0 && !section.entries().isEmpty() ? "; choose some with --profile" : "");
     }
     Map<String, Service> services = new TreeMap<>();
-    chosen.forEach(
-        (name, keys) -> {
-          for (int replica = 1; replica <= replicas(keys); replica++) {
-            List<String> names = replica == 1 ? List.of(name) : List.of(name + "-" + replica, name);
-            if (replica > 1 && chosen.containsKey(names.get(0))) {
-              keys.report(
-                  "its replica %s has the name of another service; rename one", names.get(0));
-            }
-            services.put(names.get(0), keys.read(it -> service(names, it), null));
-          }
-        });
+    chosen.forEach((name, keys) -> {
+      for (int replica = 1; replica <= replicas(keys); replica++) {
+        List<String> names = replica == 1 ? List.of(name) : List.of(name + "-" + replica, name);
+        if (replica > 1 && chosen.containsKey(names.get(0))) {
+          keys.report("its replica %s has the name of another service; rename one", names.get(0));
+        }
+        services.put(names.get(0), keys.read(it -> service(names, it), null));
+      }
+    });
     if (services.containsValue(null)) {
       return null; // it has been refused
     }
@@ -113,15 +111,12 @@ public final class ComposeFile {
         .values()
         .forEach(service -> addAfterDependencies(service, services, ordered, Set.of()));
     Application application = new Application(List.copyOf(ordered.values()), ports.all(), true);
-    chosen.forEach(
-        (name, keys) ->
-            obstacleToStartingFirst(application, application.service(name))
-                .ifPresent(
-                    why ->
-                        keys.get("deploy")
-                            .get("update_config")
-                            .report(
-                                "%s cannot start first, because %s; delete this key", name, why)));
+    chosen.forEach((name, keys) ->
+        obstacleToStartingFirst(application, application.service(name))
+            .ifPresent(why ->
+                keys.get("deploy")
+                    .get("update_config")
+                    .report("%s cannot start first, because %s; delete this key", name, why)));
     return application;
   }
 
@@ -154,26 +149,23 @@ public final class ComposeFile {
     Set<String> known = new TreeSet<>();
     section
         .entries()
-        .forEach(
-            (name, service) -> {
-              List<String> profiles = service.get("profiles").each(Value::text);
-              known.addAll(profiles);
-              if (!profiles.isEmpty()
-                  && !active.contains("*")
-                  && profiles.stream().noneMatch(active::contains)) {
-                service
-                    .get("profiles")
-                    .note("%s does not run without --profile %s", name, profiles.get(0));
-              } else if (replicas(service) > 0) {
-                chosen.put(name, service);
-              }
-            });
+        .forEach((name, service) -> {
+          List<String> profiles = service.get("profiles").each(Value::text);
+          known.addAll(profiles);
+          if (!profiles.isEmpty()
+              && !active.contains("*")
+              && profiles.stream().noneMatch(active::contains)) {
+            service
+                .get("profiles")
+                .note("%s does not run without --profile %s", name, profiles.get(0));
+          } else if (replicas(service) > 0) {
+            chosen.put(name, service);
+          }
+        });
     given.stream()
         .filter(it -> !it.equals("*") && !known.contains(it))
-        .forEach(
-            it ->
-                section.report(
-                    "no service has the profile %s.%s", it, Spelling.didYouMean(it, known)));
+        .forEach(it ->
+            section.report("no service has the profile %s.%s", it, Spelling.didYouMean(it, known)));
   }
 
   private static long replicas(Value service) {

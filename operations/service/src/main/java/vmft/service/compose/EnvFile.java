@@ -92,10 +92,9 @@ public final class EnvFile {
       found.put(name.group(1), quoted(text.charAt(at++)));
       var unused =
           skip(NOTHING)
-              .orElseThrow(
-                  () ->
-                      new IllegalArgumentException(
-                          "expected the end of the line after the closing quote"));
+              .orElseThrow(() ->
+                  new IllegalArgumentException(
+                      "expected the end of the line after the closing quote"));
     } else {
       int end = text.indexOf('\n', at);
       found.put(

@@ -44,10 +44,9 @@ record ImageSection(Value top) {
         .filter(it -> it.get("image").isText() && it.get("image").text().equals(image.text()))
         .findFirst()
         .<Service.Source>map(this::build)
-        .orElseGet(
-            () ->
-                new Service.Container(
-                    image.text(), image.scope().folder(), platformOf(service), image.origin()));
+        .orElseGet(() ->
+            new Service.Container(
+                image.text(), image.scope().folder(), platformOf(service), image.origin()));
   }
 
   private static Optional<Processor> platformOf(Value service) {
@@ -80,13 +79,12 @@ record ImageSection(Value top) {
     build
         .get("additional_contexts")
         .pairs()
-        .forEach(
-            (name, other) ->
-                options.add(
-                    "--build-context="
-                        + name
-                        + "="
-                        + (other.text().contains("://") ? other.text() : context(other))));
+        .forEach((name, other) ->
+            options.add(
+                "--build-context="
+                    + name
+                    + "="
+                    + (other.text().contains("://") ? other.text() : context(other))));
     for (Value host : NetworksSection.hostLines(build.get("extra_hosts"))) {
       options.add("--add-host=" + host.text().replaceFirst("=", ":"));
     }

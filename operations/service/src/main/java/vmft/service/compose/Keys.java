@@ -19,7 +19,8 @@ final class Keys {
       mem_reservation network_mode networks oom_score_adj pid pids_limit platform ports post_start
       pre_stop privileged profiles pull_policy read_only restart runtime scale secrets security_opt
       shm_size stdin_open stop_grace_period stop_signal sysctls tmpfs tty ulimits user volumes
-      volumes_from working_dir""";
+      volumes_from working_dir\
+      """;
 
   /** The keys that change nothing about a service that runs, in Docker either. */
   private static final String REMARKS = "annotations attach develop label_file";
@@ -68,16 +69,15 @@ final class Keys {
   static void check(Value service) {
     service
         .entries()
-        .forEach(
-            (key, value) -> {
-              if (ANSWERS.containsKey(key)) {
-                ANSWERS.get(key).accept(key, value);
-              } else if (!key.startsWith("x-")) {
-                value.report(
-                    "Compose has no such key.%s",
-                    Spelling.didYouMean(key, ANSWERS.keySet().stream().sorted().toList()));
-              }
-            });
+        .forEach((key, value) -> {
+          if (ANSWERS.containsKey(key)) {
+            ANSWERS.get(key).accept(key, value);
+          } else if (!key.startsWith("x-")) {
+            value.report(
+                "Compose has no such key.%s",
+                Spelling.didYouMean(key, ANSWERS.keySet().stream().sorted().toList()));
+          }
+        });
     Value deploy = service.get("deploy");
     deploy.withOnly(
         "replicas",

@@ -42,15 +42,14 @@ final class LaunchSection {
     Map<String, String> found = new TreeMap<>(earlier);
     section
         .read(Value::pairs, Map.<String, Value>of())
-        .forEach(
-            (name, value) ->
-                found.compute(
-                    name,
-                    (key, old) ->
-                        value
-                            .map(it -> it.read(Value::text, ""))
-                            .or(() -> value.variables().values().apply(name))
-                            .orElse(null)));
+        .forEach((name, value) ->
+            found.compute(
+                name,
+                (key, old) ->
+                    value
+                        .map(it -> it.read(Value::text, ""))
+                        .or(() -> value.variables().values().apply(name))
+                        .orElse(null)));
     return found;
   }
 

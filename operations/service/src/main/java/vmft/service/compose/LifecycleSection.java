@@ -41,21 +41,19 @@ final class LifecycleSection {
   static Lifecycle read(
       Value service, Set<String> services, Set<String> others, Map<String, Value> implied) {
     Map<String, Value> awaited = new LinkedHashMap<>(service.get("depends_on").namesOrEntries());
-    implied.forEach(
-        (name, place) ->
-            awaited.merge(
-                name, place.with(null), (own, plain) -> services.contains(name) ? own : plain));
+    implied.forEach((name, place) ->
+        awaited.merge(
+            name, place.with(null), (own, plain) -> services.contains(name) ? own : plain));
     List<Dependency> dependencies = new ArrayList<>();
-    awaited.forEach(
-        (name, how) -> {
-          if (services.contains(name)) {
-            dependencies.add(dependency(name, how));
-          } else if (!others.contains(name)) {
-            how.report("there is no service %s.%s", name, Spelling.didYouMean(name, services));
-          } else if (how.get("required").flag(true)) {
-            how.report("the service %s does not run; choose its profile with --profile", name);
-          }
-        });
+    awaited.forEach((name, how) -> {
+      if (services.contains(name)) {
+        dependencies.add(dependency(name, how));
+      } else if (!others.contains(name)) {
+        how.report("there is no service %s.%s", name, Spelling.didYouMean(name, services));
+      } else if (how.get("required").flag(true)) {
+        how.report("the service %s does not run; choose its profile with --profile", name);
+      }
+    });
     Value policy = service.get("deploy").get("restart_policy");
     Value restart =
         policy.isMissing() ? service.get("restart") : policy.withLiteral(restartOf(policy));
@@ -162,14 +160,13 @@ final class LifecycleSection {
       return HealthCheck.NONE;
     }
     Value test = check.get("test");
-    return test.checked(
-        () ->
-            new HealthCheck(
-                test.command(it -> it.isText() ? List.of("CMD-SHELL", it.text()) : it.texts()),
-                check.get("interval").duration(Duration.ZERO),
-                check.get("timeout").duration(Duration.ZERO),
-                check.get("start_period").duration(Duration.ZERO),
-                check.get("start_interval").duration(Duration.ZERO),
-                (int) check.get("retries").number(0, MAX_COUNT)));
+    return test.checked(() ->
+        new HealthCheck(
+            test.command(it -> it.isText() ? List.of("CMD-SHELL", it.text()) : it.texts()),
+            check.get("interval").duration(Duration.ZERO),
+            check.get("timeout").duration(Duration.ZERO),
+            check.get("start_period").duration(Duration.ZERO),
+            check.get("start_interval").duration(Duration.ZERO),
+            (int) check.get("retries").number(0, MAX_COUNT)));
   }
 }

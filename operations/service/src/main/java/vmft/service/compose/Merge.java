@@ -37,18 +37,17 @@ final class Merge {
       Map<String, Value> merged = new LinkedHashMap<>(first.entries());
       second
           .entries()
-          .forEach(
-              (key, value) ->
-                  merged.merge(
-                      key,
-                      value,
-                      (a, b) ->
-                          of(
-                              a,
-                              b,
-                              path.isEmpty()
-                                  ? key
-                                  : path + "." + (path.equals("services") ? "*" : key))));
+          .forEach((key, value) ->
+              merged.merge(
+                  key,
+                  value,
+                  (a, b) ->
+                      of(
+                          a,
+                          b,
+                          path.isEmpty()
+                              ? key
+                              : path + "." + (path.equals("services") ? "*" : key))));
       return later.with(new Entries(merged));
     }
     if (first.isList()

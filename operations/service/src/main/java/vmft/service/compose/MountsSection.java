@@ -51,17 +51,15 @@ record MountsSection(Value top, String service) {
    * @param implied gets the services that it names
    */
   static List<Service.Borrowed> borrowed(Value section, Map<String, Value> implied) {
-    return section.each(
-        item -> {
-          if (!item.text().matches("[^:]+(:r[ow])?")) {
-            throw item.refuse(
-                "expected SERVICE[:ro], found '%s'; the machine has no other containers",
-                item.text());
-          }
-          String other = item.text().split(":", 2)[0];
-          implied.put(other, item);
-          return new Service.Borrowed(other, item.text().endsWith(":ro"));
-        });
+    return section.each(item -> {
+      if (!item.text().matches("[^:]+(:r[ow])?")) {
+        throw item.refuse(
+            "expected SERVICE[:ro], found '%s'; the machine has no other containers", item.text());
+      }
+      String other = item.text().split(":", 2)[0];
+      implied.put(other, item);
+      return new Service.Borrowed(other, item.text().endsWith(":ro"));
+    });
   }
 
   /** Whether an entry in a top section is marked as external. */

@@ -57,11 +57,10 @@ final class NetworksSection {
     }
     Map<String, List<String>> networks = new TreeMap<>();
     List<String> addresses = new ArrayList<>();
-    used.forEach(
-        (network, use) -> {
-          networks.put(declared(use, network), namesIn(use, names, service));
-          use.get("ipv4_address").text(it -> claim(it, names.get(0))).ifPresent(addresses::add);
-        });
+    used.forEach((network, use) -> {
+      networks.put(declared(use, network), namesIn(use, names, service));
+      use.get("ipv4_address").text(it -> claim(it, names.get(0))).ifPresent(addresses::add);
+    });
     return new Networking(
         networks,
         mode.equals("host"),
@@ -88,12 +87,11 @@ final class NetworksSection {
       return mode;
     }
     return top.get("services").entries().entrySet().stream()
-        .filter(
-            it ->
-                it.getValue()
-                    .get("container_name")
-                    .text(name -> "container:" + name)
-                    .equals(Optional.of(mode)))
+        .filter(it ->
+            it.getValue()
+                .get("container_name")
+                .text(name -> "container:" + name)
+                .equals(Optional.of(mode)))
         .map(it -> "service:" + it.getKey())
         .findFirst()
         .orElse(mode);
@@ -111,12 +109,11 @@ final class NetworksSection {
         "priority",
         "gw_priority");
     use.entries()
-        .forEach(
-            (key, value) -> {
-              if (!key.matches("aliases|ipv4_address|x-.*")) {
-                value.note("%s has no effect: a service has one network card, with IPv4", key);
-              }
-            });
+        .forEach((key, value) -> {
+          if (!key.matches("aliases|ipv4_address|x-.*")) {
+            value.note("%s has no effect: a service has one network card, with IPv4", key);
+          }
+        });
     List<String> names = new ArrayList<>(own);
     Stream.concat(
             Stream.of(service.get("container_name"), service.get("hostname")),
@@ -196,10 +193,9 @@ final class NetworksSection {
     return section.isList()
         ? section.list()
         : section.entries().entrySet().stream()
-            .flatMap(
-                host ->
-                    host.getValue().oneOrList().stream()
-                        .map(it -> it.withLiteral(host.getKey() + "=" + it.text())))
+            .flatMap(host ->
+                host.getValue().oneOrList().stream()
+                    .map(it -> it.withLiteral(host.getKey() + "=" + it.text())))
             .toList();
   }
 
@@ -232,13 +228,12 @@ final class NetworksSection {
 
   private static List<String> words(Value section, String form, String expected) {
     return section
-        .oneOrEach(
-            it -> {
-              if (!it.text().matches("|" + form)) {
-                throw it.refuse("expected %s, found '%s'", expected, it.text());
-              }
-              return it.text();
-            })
+        .oneOrEach(it -> {
+          if (!it.text().matches("|" + form)) {
+            throw it.refuse("expected %s, found '%s'", expected, it.text());
+          }
+          return it.text();
+        })
         .stream()
         .filter(it -> !it.isEmpty())
         .distinct()

@@ -27,13 +27,12 @@ final class PortsSection {
   private final Map<Port, Value> substitutes = new LinkedHashMap<>();
 
   List<Port> all() {
-    substitutes.forEach(
-        (port, place) -> {
-          if (ports.stream().noneMatch(it -> collide(it, port))) {
-            place.note("port %d is open for IPv4, too", port.published());
-            add(place, port);
-          }
-        });
+    substitutes.forEach((port, place) -> {
+      if (ports.stream().noneMatch(it -> collide(it, port))) {
+        place.note("port %d is open for IPv4, too", port.published());
+        add(place, port);
+      }
+    });
     return ports;
   }
 

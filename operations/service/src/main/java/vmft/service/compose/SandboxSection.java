@@ -23,7 +23,8 @@ final class SandboxSection {
               DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID IPC_LOCK IPC_OWNER KILL LEASE LINUX_IMMUTABLE
               MAC_ADMIN MAC_OVERRIDE MKNOD NET_ADMIN NET_BIND_SERVICE NET_BROADCAST NET_RAW PERFMON
               SETFCAP SETGID SETPCAP SETUID SYSLOG SYS_ADMIN SYS_BOOT SYS_CHROOT SYS_MODULE SYS_NICE
-              SYS_PACCT SYS_PTRACE SYS_RAWIO SYS_RESOURCE SYS_TIME SYS_TTY_CONFIG WAKE_ALARM"""
+              SYS_PACCT SYS_PTRACE SYS_RAWIO SYS_RESOURCE SYS_TIME SYS_TTY_CONFIG WAKE_ALARM\
+              """
                   .split("\\s+", -1))
           .map(it -> "CAP_" + it)
           .toList();
@@ -138,19 +139,18 @@ final class SandboxSection {
     Map<String, Ulimit> limits = new TreeMap<>(Sandbox.USUAL.ulimits());
     section
         .entries()
-        .forEach(
-            (name, limit) -> {
-              long most = name.equals("nofile") ? Sandbox.MAX_OPEN_FILES : -1;
-              long soft =
-                  ulimit(limit.isText() ? limit : limit.withOnly("soft", "hard").get("soft"), most);
-              long hard = ulimit(limit.orKey("hard"), most);
-              if (!name.matches(ULIMITS)) {
-                limit.report("expected one of %s", ULIMITS.replace("|", ", "));
-              } else if (Long.compareUnsigned(soft, hard) > 0) {
-                limit.report("expected a soft limit of at most the hard one");
-              }
-              limits.put("RLIMIT_" + name.toUpperCase(Locale.ROOT), new Ulimit(soft, hard));
-            });
+        .forEach((name, limit) -> {
+          long most = name.equals("nofile") ? Sandbox.MAX_OPEN_FILES : -1;
+          long soft =
+              ulimit(limit.isText() ? limit : limit.withOnly("soft", "hard").get("soft"), most);
+          long hard = ulimit(limit.orKey("hard"), most);
+          if (!name.matches(ULIMITS)) {
+            limit.report("expected one of %s", ULIMITS.replace("|", ", "));
+          } else if (Long.compareUnsigned(soft, hard) > 0) {
+            limit.report("expected a soft limit of at most the hard one");
+          }
+          limits.put("RLIMIT_" + name.toUpperCase(Locale.ROOT), new Ulimit(soft, hard));
+        });
     return limits;
   }
 
@@ -166,15 +166,14 @@ final class SandboxSection {
     Map<String, String> sysctls = new TreeMap<>();
     section
         .pairs()
-        .forEach(
-            (name, value) -> {
-              if (!Sysctls.isOfContainer(name)) {
-                value.report(
-                    "%s is no setting of a container, in Docker either; set it for the machine with --sysctl",
-                    name);
-              }
-              sysctls.put(name, value.read(Value::text, ""));
-            });
+        .forEach((name, value) -> {
+          if (!Sysctls.isOfContainer(name)) {
+            value.report(
+                "%s is no setting of a container, in Docker either; set it for the machine with --sysctl",
+                name);
+          }
+          sysctls.put(name, value.read(Value::text, ""));
+        });
     return sysctls;
   }
 
@@ -202,9 +201,8 @@ final class SandboxSection {
                         .number(-1, Long.MAX_VALUE)),
             "cpu.weight", weight(service.get("cpu_shares").number(0, MAX_SHARES)));
     Map<String, String> files = new TreeMap<>();
-    numbers.forEach(
-        (file, number) ->
-            files.compute(file, (key, none) -> number > 0 ? number.toString() : null));
+    numbers.forEach((file, number) ->
+        files.compute(file, (key, none) -> number > 0 ? number.toString() : null));
     long given = service.get("cpu_period").number(0, MAX_MICROS);
     long period = given == 0 ? PERIOD_MICROS : Math.max(MIN_MICROS, given);
     long quota =

@@ -292,14 +292,13 @@ record Value(String line, String path, Content content, Scope scope) {
   Value withOnly(String... keys) {
     List<String> known = List.of(keys);
     entries()
-        .forEach(
-            (key, value) -> {
-              if (!known.contains(key) && !key.startsWith("x-")) {
-                value.report(
-                    "vmft does not support this.%s It knows %s",
-                    Spelling.didYouMean(key, known), String.join(", ", known));
-              }
-            });
+        .forEach((key, value) -> {
+          if (!known.contains(key) && !key.startsWith("x-")) {
+            value.report(
+                "vmft does not support this.%s It knows %s",
+                Spelling.didYouMean(key, known), String.join(", ", known));
+          }
+        });
     return this;
   }
 

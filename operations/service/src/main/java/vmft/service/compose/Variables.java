@@ -117,11 +117,10 @@ record Variables(Function<String, Optional<String>> values, Consumer<String> uns
       case "-" -> value.orElseGet(rest);
       case "+" -> value.isPresent() ? rest.get() : "";
       default ->
-          value.orElseThrow(
-              () ->
-                  new IllegalArgumentException(
-                      "the variable %s needs a value%s"
-                          .formatted(name, parts.group(4).isEmpty() ? "" : ": " + parts.group(4))));
+          value.orElseThrow(() ->
+              new IllegalArgumentException(
+                  "the variable %s needs a value%s"
+                      .formatted(name, parts.group(4).isEmpty() ? "" : ": " + parts.group(4))));
     };
   }
 

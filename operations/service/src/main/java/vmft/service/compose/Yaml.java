@@ -80,10 +80,8 @@ final class Yaml {
           file);
     }
     Node top =
-        root.orElseThrow(
-            () ->
-                VmftException.badInput(
-                    "%s: expected a section 'services', found an empty file", file));
+        root.orElseThrow(() ->
+            VmftException.badInput("%s: expected a section 'services', found an empty file", file));
     return new Yaml(file, scope).value(top, "", top, 0);
   }
 

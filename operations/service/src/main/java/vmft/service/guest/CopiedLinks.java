@@ -73,12 +73,11 @@ final class CopiedLinks {
             .max(Comparator.comparingInt(it -> it.target().length()));
     return OF_IMAGE.matcher(inService.toString()).matches()
         || around
-            .filter(
-                mount ->
-                    sourceOf(mount)
-                        .map(it -> it.resolve(Path.of(mount.target()).relativize(inService)))
-                        .map(it -> Files.exists(it, LinkOption.NOFOLLOW_LINKS))
-                        .orElse(true))
+            .filter(mount ->
+                sourceOf(mount)
+                    .map(it -> it.resolve(Path.of(mount.target()).relativize(inService)))
+                    .map(it -> Files.exists(it, LinkOption.NOFOLLOW_LINKS))
+                    .orElse(true))
             .isPresent();
   }
 }

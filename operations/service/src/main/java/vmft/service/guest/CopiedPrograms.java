@@ -45,10 +45,8 @@ public final class CopiedPrograms {
         if (mount instanceof Mount.Copy copy) {
           try (Stream<Path> files = Files.walk(copy.source().toRealPath())) {
             files
-                .filter(
-                    it ->
-                        Files.isRegularFile(it, LinkOption.NOFOLLOW_LINKS)
-                            && Files.isExecutable(it))
+                .filter(it ->
+                    Files.isRegularFile(it, LinkOption.NOFOLLOW_LINKS) && Files.isExecutable(it))
                 .forEach(it -> processorOf(startOf(it)).ifPresent(found::add));
           } catch (IOException | UncheckedIOException e) {
             // Packing the files reports what is missing or unreadable.
@@ -80,10 +78,9 @@ public final class CopiedPrograms {
           .filter(it -> it.startsWith(target))
           .map(it -> source.resolve(target.relativize(it)))
           .flatMap(it -> problem(it, runnable, true))
-          .ifPresent(
-              it -> {
-                throw VmftException.badInput("%s", it);
-              });
+          .ifPresent(it -> {
+            throw VmftException.badInput("%s", it);
+          });
       try (Stream<Path> files = Files.walk(source)) {
         files
             .limit(MAX_FILES)

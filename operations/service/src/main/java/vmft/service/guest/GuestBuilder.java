@@ -281,18 +281,18 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
             application.ports().stream().map(Application.Port::publication),
             defaults.ports().stream());
     return """
-        kernel=%s
-        initrd=%s
-        container-disk=%s
-        append=%s quiet
-        memory-mib=%d
-        understands=address,address6,balloon,base,volume
-        kernel-version=%s
-        service.images=%s
-        service.routed=%s
-        service.volume=%s
-        service.publish=%s
-        """
+    kernel=%s
+    initrd=%s
+    container-disk=%s
+    append=%s quiet
+    memory-mib=%d
+    understands=address,address6,balloon,base,volume
+    kernel-version=%s
+    service.images=%s
+    service.routed=%s
+    service.volume=%s
+    service.publish=%s
+    """
         .formatted(
             KERNEL,
             INITRD,

@@ -16,11 +16,10 @@ record NameServer(Routes routes, Service service) {
     Set<String> lines = new LinkedHashSet<>(List.of("local-ttl=600"));
     routes
         .neighbours(service)
-        .forEach(
-            (other, names) ->
-                names.stream()
-                    .filter(it -> it.matches(NAME))
-                    .forEach(it -> lines.addAll(entry(it, routes.addresses(other).get(0)))));
+        .forEach((other, names) ->
+            names.stream()
+                .filter(it -> it.matches(NAME))
+                .forEach(it -> lines.addAll(entry(it, routes.addresses(other).get(0)))));
     List<String> servers =
         service.networking().resolver().stream()
             .filter(it -> it.startsWith(SERVER) && !it.equals(SERVER + "127.0.0.11"))

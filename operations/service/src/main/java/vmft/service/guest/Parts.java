@@ -106,9 +106,8 @@ final class Parts {
         .filter(Files::exists)
         .<Part>map(it -> new CopiedFiles(it, false, progress))
         .filter(it -> keyOf(it).equals(key))
-        .orElseThrow(
-            () ->
-                VmftException.badInput(
-                    "this change needs the files of --copy, and this host lacks them; repeat all options of the service"));
+        .orElseThrow(() ->
+            VmftException.badInput(
+                "this change needs the files of --copy, and this host lacks them; repeat all options of the service"));
   }
 }

@@ -1,6 +1,5 @@
 package vmft.service.guest;
 
-import tools.jackson.core.JacksonException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -83,13 +82,12 @@ public record Recipe(
         Check.of(service.lifecycle().health()),
         service.mounts().stream()
             .map(Mount.Copy.class::cast)
-            .map(
-                it ->
-                    new Copy(
-                        it.target(),
-                        it.source().toString(),
-                        it.name(),
-                        parts.keyOf(it.source(), false)))
+            .map(it ->
+                new Copy(
+                    it.target(),
+                    it.source().toString(),
+                    it.name(),
+                    parts.keyOf(it.source(), false)))
             .toList(),
         service.lifecycle().startsFirst(),
         application.sysctls(),

@@ -134,36 +134,36 @@ record Routes(Application application, Map<String, Integer> numbers) {
    */
   String rules() {
     return """
-        table ip services {
-          chain guard {
-            type filter hook prerouting priority raw
-            iifname eth0 ip daddr %2$s drop
-            iifname eth0 ip saddr %2$s ip saddr set ip saddr & 0.0.0.255 | 198.18.3.0
-        %3$s  }
-          chain inward {
-            type nat hook prerouting priority dstnat
-            iifname eth0 jump published
-            ip daddr %1$s jump published
-            jump moved
-          }
-          chain own {
-            type nat hook output priority -100
-            ip daddr 127.0.0.1 jump published
-            jump moved
-          }
-          chain moved {
-          }
-          chain outward {
-            type nat hook postrouting priority srcnat
-            oifname eth0 masquerade
-            oifname != lo ip saddr 127.0.0.1 masquerade
-          }
-          chain renamed {
-            type filter hook postrouting priority 200
-            ip daddr %5$s ip daddr set ip daddr & 0.0.0.255 | 10.0.3.0
-          }
-        %4$s}
-        """
+    table ip services {
+      chain guard {
+        type filter hook prerouting priority raw
+        iifname eth0 ip daddr %2$s drop
+        iifname eth0 ip saddr %2$s ip saddr set ip saddr & 0.0.0.255 | 198.18.3.0
+    %3$s  }
+      chain inward {
+        type nat hook prerouting priority dstnat
+        iifname eth0 jump published
+        ip daddr %1$s jump published
+        jump moved
+      }
+      chain own {
+        type nat hook output priority -100
+        ip daddr 127.0.0.1 jump published
+        jump moved
+      }
+      chain moved {
+      }
+      chain outward {
+        type nat hook postrouting priority srcnat
+        oifname eth0 masquerade
+        oifname != lo ip saddr 127.0.0.1 masquerade
+      }
+      chain renamed {
+        type filter hook postrouting priority 200
+        ip daddr %5$s ip daddr set ip daddr & 0.0.0.255 | 10.0.3.0
+      }
+    %4$s}
+    """
         .formatted(
             ROUTER,
             range("10.0.3."),
@@ -191,21 +191,21 @@ record Routes(Application application, Map<String, Integer> numbers) {
    */
   String ipv6Rules() {
     return """
-        table ip6 services {
-          chain guard {
-            type filter hook prerouting priority raw
-            iifname eth0 ip6 daddr %s/64 drop
-          }
-          chain inward {
-            type nat hook prerouting priority dstnat
-            iifname eth0 jump published
-          }
-          chain outward {
-            type nat hook postrouting priority srcnat
-            oifname eth0 ip6 saddr %1$s/64 masquerade
-          }
-        %s}
-        """
+    table ip6 services {
+      chain guard {
+        type filter hook prerouting priority raw
+        iifname eth0 ip6 daddr %s/64 drop
+      }
+      chain inward {
+        type nat hook prerouting priority dstnat
+        iifname eth0 jump published
+      }
+      chain outward {
+        type nat hook postrouting priority srcnat
+        oifname eth0 ip6 saddr %1$s/64 masquerade
+      }
+    %s}
+    """
         .formatted(IPV6_NETWORK, commonChains());
   }
 
@@ -215,18 +215,18 @@ record Routes(Application application, Map<String, Integer> numbers) {
    */
   private String commonChains() {
     return """
-          chain published {
-          }
-          chain untranslated {
-            type filter hook input priority filter
-            ct state invalid meta l4proto tcp drop
-          }
-          chain between {
-            type filter hook forward priority filter
-            iifname eth0 oifname eth0 drop
-            ct state invalid oifname eth0 drop
-        %s  }
-        """
+      chain published {
+      }
+      chain untranslated {
+        type filter hook input priority filter
+        ct state invalid meta l4proto tcp drop
+      }
+      chain between {
+        type filter hook forward priority filter
+        iifname eth0 oifname eth0 drop
+        ct state invalid oifname eth0 drop
+    %s  }
+    """
         .formatted(separations());
   }
 

@@ -307,15 +307,14 @@ final class Settings {
     settings.put(
         "mounts",
         service.mounts().stream()
-            .map(
-                it ->
-                    it.target()
-                        + "="
-                        + (it instanceof Mount.Bind bind
-                            ? bind.place()
-                            : it instanceof Mount.Volume volume
-                                ? volume.name()
-                                : it instanceof Mount.Text text ? text.content() : ""))
+            .map(it ->
+                it.target()
+                    + "="
+                    + (it instanceof Mount.Bind bind
+                        ? bind.place()
+                        : it instanceof Mount.Volume volume
+                            ? volume.name()
+                            : it instanceof Mount.Text text ? text.content() : ""))
             .toList());
     settings.put(
         "ports",

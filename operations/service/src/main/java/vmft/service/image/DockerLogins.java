@@ -2,9 +2,6 @@ package vmft.service.image;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.MissingNode;
-import tools.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
@@ -16,6 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
+import tools.jackson.databind.node.ObjectNode;
 import vmft.core.UserFolders;
 import vmft.json.Json;
 
@@ -56,8 +56,7 @@ final class DockerLogins {
     ObjectNode logins =
         settings.get("auths") instanceof ObjectNode own ? own : Json.MAPPER.createObjectNode();
     List<String> servers = new ArrayList<>();
-    registry.ifPresentOrElse(
-        servers::add, () -> servers.addAll(logins.propertyNames()));
+    registry.ifPresentOrElse(servers::add, () -> servers.addAll(logins.propertyNames()));
     servers.removeIf(it -> settings.path("credHelpers").has(it)); // the tools ask those themselves
     String helper = "docker-credential-" + store;
     boolean hasAll = true;
@@ -74,7 +73,8 @@ final class DockerLogins {
       }
     }
     Path folder = Files.createTempDirectory(work, "logins"); // only its owner can open it
-    Files.writeString(folder.resolve(FILE), Json.line(((ObjectNode) settings).set("auths", logins)));
+    Files.writeString(
+        folder.resolve(FILE), Json.line(((ObjectNode) settings).set("auths", logins)));
     environment.put(FOLDER, folder.toString());
     return hasAll ? Optional.empty() : Optional.of(helper);
   }

@@ -1,10 +1,10 @@
 package vmft.service.image;
 
-import tools.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import tools.jackson.databind.JsonNode;
 import vmft.service.HealthCheck;
 import vmft.service.Launch;
 import vmft.service.Lifecycle;

@@ -153,12 +153,11 @@ public record ImageBuilder(
     return TOOLS.stream()
         .flatMap(this::installed)
         .findFirst()
-        .orElseThrow(
-            () ->
-                new VmftException(
-                    Failure.MISSING,
-                    build.origin()
-                        + ": a build needs buildah, podman or docker; install one: sudo apt-get install buildah"));
+        .orElseThrow(() ->
+            new VmftException(
+                Failure.MISSING,
+                build.origin()
+                    + ": a build needs buildah, podman or docker; install one: sudo apt-get install buildah"));
   }
 
   /** Returns the ID of the image. */
@@ -218,16 +217,13 @@ public record ImageBuilder(
   private Outcome runDespiteTrouble(Path tool, List<String> arguments)
       throws IOException, InterruptedException {
     try {
-      return RegistryTrouble.retry(
-          () -> {
-            Outcome outcome = run(tool, arguments);
-            if (outcome.failed
-                && outcome.trouble.isPresent()
-                && !outcome.failedWith(Symptom.NO_BASE)) {
-              throw outcome.trouble.get();
-            }
-            return outcome;
-          });
+      return RegistryTrouble.retry(() -> {
+        Outcome outcome = run(tool, arguments);
+        if (outcome.failed && outcome.trouble.isPresent() && !outcome.failedWith(Symptom.NO_BASE)) {
+          throw outcome.trouble.get();
+        }
+        return outcome;
+      });
     } catch (RegistryTrouble e) {
       if (tool.endsWith("docker")) {
         throw e;

@@ -2,7 +2,6 @@ package vmft.service.image;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -12,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.FileProblem;
@@ -257,9 +257,8 @@ public record ImageStore(Path folder, Path work, Progress progress, Processor pr
     Path file = Files.exists(own) ? own : recordOf(digest, Processor.RISCV64);
     return Files.exists(file)
         ? Json.read(Files.readString(file), Known.class)
-            .filter(
-                it ->
-                    file.equals(own) || it.processor == preferred || Boolean.FALSE.equals(it.both))
+            .filter(it ->
+                file.equals(own) || it.processor == preferred || Boolean.FALSE.equals(it.both))
         : Optional.empty();
   }
 
@@ -276,12 +275,11 @@ public record ImageStore(Path folder, Path work, Progress progress, Processor pr
       }
       layers.add(new Layer(layer, blob(layer)));
     }
-    return known.map(
-        it ->
-            new Image(
-                digest,
-                it.processor == null ? Processor.RISCV64 : it.processor,
-                layers,
-                Image.Config.of(it.config == null ? Json.MAPPER.createObjectNode() : it.config)));
+    return known.map(it ->
+        new Image(
+            digest,
+            it.processor == null ? Processor.RISCV64 : it.processor,
+            layers,
+            Image.Config.of(it.config == null ? Json.MAPPER.createObjectNode() : it.config)));
   }
 }

@@ -149,10 +149,9 @@ record Skopeo(Reference image, Processor processor, Path work) {
               + (System.getenv("VMFT_AS_ROOT") != null
                   ? ". Under sudo, Docker's credential helper is out of reach; then type 'skopeo login'"
                   : helper
-                      .map(
-                          it ->
-                              ". %s has no login for it, or does not run; then type 'skopeo login'"
-                                  .formatted(it))
+                      .map(it ->
+                          ". %s has no login for it, or does not run; then type 'skopeo login'"
+                              .formatted(it))
                       .orElse("")));
     }
     if (text.matches(

@@ -418,15 +418,15 @@ final class ComposeFileTest {
   void servicesComeAfterThoseThatTheyDependOn() throws IOException {
     List<Service> services =
         read("""
-            services:
-              a:
-                image: ./a
-                depends_on:
-                  b: {condition: service_healthy, restart: true}
-                  c: {condition: service_completed_successfully}
-              b: {image: ./b, depends_on: [c]}
-              c: {image: ./c}
-            """)
+        services:
+          a:
+            image: ./a
+            depends_on:
+              b: {condition: service_healthy, restart: true}
+              c: {condition: service_completed_successfully}
+          b: {image: ./b, depends_on: [c]}
+          c: {image: ./c}
+        """)
             .services();
 
     assertThat(services).extracting(Service::name).containsExactly("c", "b", "a");

@@ -38,7 +38,8 @@ final class KeysTest {
       platform ports post_start pre_stop privileged profiles provider pull_policy pull_refresh_after
       read_only restart runtime scale secrets security_opt shm_size stdin_open stop_grace_period
       stop_signal storage_opt sysctls tmpfs tty ulimits use_api_socket user userns_mode uts volumes
-      volumes_from working_dir""";
+      volumes_from working_dir\
+      """;
 
   @TempDir Path folder;
   private final List<String> notes = new ArrayList<>();

@@ -315,9 +315,8 @@ final class ContainerDiskTest {
   @Test
   void refusesEntriesBelowLinks() {
     Stream.of("a/b", "a/.wh.b", "a/.wh..wh..opq")
-        .forEach(
-            name ->
-                refusalOf(new Tar().symbolicLink("a", "../1").file(name, "")).contains("below a"));
+        .forEach(name ->
+            refusalOf(new Tar().symbolicLink("a", "../1").file(name, "")).contains("below a"));
     refusalOf(new Tar().file("a/b", "").symbolicLink("a", "../1")).contains("twice");
     refusalOf(new Tar().symbolicLink(".", "/")).contains("twice");
   }

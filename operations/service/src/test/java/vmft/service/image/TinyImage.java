@@ -104,11 +104,11 @@ record TinyImage(String type, String architecture, byte[] manifest, Map<String, 
   private static byte[] configuration(String architecture, String name, List<byte[]> tars) {
     List<String> layers = tars.stream().map(TinyImage::digestOf).toList();
     return """
-        {"os": "linux", "architecture": "%s", "rootfs": {"type": "layers", "diff_ids": %s},
-         "config": {"Entrypoint": ["/start"], "Cmd": ["%s"], "Env": ["A=1"], "User": "70:70",
-           "WorkingDir": "/srv/", "Volumes": {"/data/": {}}, "StopSignal": "SIGINT",
-           "Healthcheck": {"Test": ["CMD", "ready"], "Interval": 2000000000, "Retries": 4}}}
-        """
+    {"os": "linux", "architecture": "%s", "rootfs": {"type": "layers", "diff_ids": %s},
+     "config": {"Entrypoint": ["/start"], "Cmd": ["%s"], "Env": ["A=1"], "User": "70:70",
+       "WorkingDir": "/srv/", "Volumes": {"/data/": {}}, "StopSignal": "SIGINT",
+       "Healthcheck": {"Test": ["CMD", "ready"], "Interval": 2000000000, "Retries": 4}}}
+    """
         .formatted(architecture, Json.line(layers), name)
         .getBytes(UTF_8);
   }
@@ -134,13 +134,12 @@ record TinyImage(String type, String architecture, byte[] manifest, Map<String, 
   private static Map<String, byte[]> layout(Map<String, TinyImage> tags) {
     Map<String, byte[]> blobs = new TreeMap<>();
     List<Object> members = new ArrayList<>();
-    tags.forEach(
-        (tag, image) -> {
-          blobs.putAll(image.blobs);
-          Map<String, Object> member = describe(image.type, image.manifest, blobs);
-          member.put("annotations", Map.of("org.opencontainers.image.ref.name", tag));
-          members.add(member);
-        });
+    tags.forEach((tag, image) -> {
+      blobs.putAll(image.blobs);
+      Map<String, Object> member = describe(image.type, image.manifest, blobs);
+      member.put("annotations", Map.of("org.opencontainers.image.ref.name", tag));
+      members.add(member);
+    });
     Map<String, byte[]> files = new TreeMap<>();
     blobs.forEach((digest, blob) -> files.put("blobs/" + digest.replace(':', '/'), blob));
     files.put("index.json", json(Map.of("schemaVersion", 2, "manifests", members)));

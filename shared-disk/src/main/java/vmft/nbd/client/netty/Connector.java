@@ -116,12 +116,11 @@ final class Connector {
               Sockets.probe(channel, /* idleSeconds= */ 10, /* intervalSeconds= */ 5);
             })
         .connect(uri.host(), uri.port())
-        .addListener(
-            done -> {
-              if (!done.isSuccess()) {
-                connection.onConnectFailed(done.cause());
-              }
-            });
+        .addListener(done -> {
+          if (!done.isSuccess()) {
+            connection.onConnectFailed(done.cause());
+          }
+        });
     loop.schedule(
         () -> checkAgreed(connection), settings.connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
   }

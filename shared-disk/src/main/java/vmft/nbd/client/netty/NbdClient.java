@@ -218,20 +218,18 @@ public final class NbdClient implements BlockClient {
 
   @Override
   public void reopen(Holder holder, OpenCallback done) {
-    onLoop(
-        () -> {
-          core.reopen(done, "opening as " + holder, System.nanoTime());
-          connector.reopen(holder);
-        });
+    onLoop(() -> {
+      core.reopen(done, "opening as " + holder, System.nanoTime());
+      connector.reopen(holder);
+    });
   }
 
   @Override
   public void close() {
-    onLoop(
-        () -> {
-          connector.stop();
-          core.close(System.nanoTime());
-        });
+    onLoop(() -> {
+      connector.stop();
+      core.close(System.nanoTime());
+    });
     Sockets.stop(group);
   }
 

@@ -94,19 +94,18 @@ final class HandshakeHandler extends ByteToMessageDecoder {
     context.channel().config().setAutoRead(false);
     server
         .openingThreads()
-        .execute(
-            () -> {
-              try {
-                String remote = NbdServer.remote(context.channel());
-                Session session = handshake.open(step, remote, context::close);
-                context.executor().execute(() -> onOpened(context, step, session));
-              } catch (NbdException e) {
-                context.executor().execute(() -> onRefused(context, step, e));
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                context.close();
-              }
-            });
+        .execute(() -> {
+          try {
+            String remote = NbdServer.remote(context.channel());
+            Session session = handshake.open(step, remote, context::close);
+            context.executor().execute(() -> onOpened(context, step, session));
+          } catch (NbdException e) {
+            context.executor().execute(() -> onRefused(context, step, e));
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            context.close();
+          }
+        });
   }
 
   /** The inherited method would read on during a pause, because this decoder passes nothing on. */

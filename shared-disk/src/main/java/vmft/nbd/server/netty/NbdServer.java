@@ -215,14 +215,13 @@ public final class NbdServer implements AutoCloseable {
   private static void shutDown(Channel connection) {
     connection
         .eventLoop()
-        .execute(
-            () -> {
-              TransmissionHandler handler = connection.pipeline().get(TransmissionHandler.class);
-              if (handler == null) {
-                connection.close();
-              } else {
-                handler.shutDown();
-              }
-            });
+        .execute(() -> {
+          TransmissionHandler handler = connection.pipeline().get(TransmissionHandler.class);
+          if (handler == null) {
+            connection.close();
+          } else {
+            handler.shutDown();
+          }
+        });
   }
 }

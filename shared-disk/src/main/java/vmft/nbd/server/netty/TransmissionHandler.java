@@ -190,21 +190,20 @@ final class TransmissionHandler extends ByteToMessageDecoder {
     session.arrive();
     server
         .storageThreads()
-        .execute(
-            () -> {
-              try {
-                long start = System.nanoTime();
-                ByteBuffer payload = data == null ? ByteBuffer.allocate(0) : data.nioBuffer();
-                ByteBuf bytes = worker.execute(request, payload);
-                if (data != null) {
-                  data.release();
-                }
-                deliver(new Reply(request, bytes, System.nanoTime() - start));
-              } catch (RuntimeException e) {
-                // A bug. Close the connection, so that the client does not wait for an answer.
-                context.executor().execute(() -> exceptionCaught(context, e));
-              }
-            });
+        .execute(() -> {
+          try {
+            long start = System.nanoTime();
+            ByteBuffer payload = data == null ? ByteBuffer.allocate(0) : data.nioBuffer();
+            ByteBuf bytes = worker.execute(request, payload);
+            if (data != null) {
+              data.release();
+            }
+            deliver(new Reply(request, bytes, System.nanoTime() - start));
+          } catch (RuntimeException e) {
+            // A bug. Close the connection, so that the client does not wait for an answer.
+            context.executor().execute(() -> exceptionCaught(context, e));
+          }
+        });
     pauseOrResume();
   }
 

@@ -83,14 +83,13 @@ final class NbdServerTest {
   }
 
   private static <T> CompletableFuture<T> meanwhile(NetworkAction<T> action) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          try {
-            return action.run();
-          } catch (IOException e) {
-            throw new IllegalStateException(e);
-          }
-        });
+    return CompletableFuture.supplyAsync(() -> {
+      try {
+        return action.run();
+      } catch (IOException e) {
+        throw new IllegalStateException(e);
+      }
+    });
   }
 
   @Test
@@ -114,13 +113,12 @@ final class NbdServerTest {
     new Random(1).nextBytes(content);
     try (RawClient client = RawClient.openStructured(server.address(), "disk")) {
       CompletableFuture<Integer> sender =
-          meanwhile(
-              () -> {
-                for (int at = 0; at < SIZE; at += BLOCK) {
-                  client.write(at, at, Arrays.copyOfRange(content, at, at + BLOCK));
-                }
-                return SIZE;
-              });
+          meanwhile(() -> {
+            for (int at = 0; at < SIZE; at += BLOCK) {
+              client.write(at, at, Arrays.copyOfRange(content, at, at + BLOCK));
+            }
+            return SIZE;
+          });
       List<Long> answered = new ArrayList<>();
       for (int at = 0; at < SIZE; at += BLOCK) {
         answered.add(client.reply().cookie());
@@ -296,14 +294,13 @@ final class NbdServerTest {
 
   @Test
   void reportsPortInUse() {
-    assertThatThrownBy(
-            () ->
-                NbdServer.start(
-                    server.address(),
-                    TlsSettings.LOCAL_ONLY,
-                    new Exports(List.of()),
-                    ServerSettings.DEFAULT,
-                    it -> {}))
+    assertThatThrownBy(() ->
+            NbdServer.start(
+                server.address(),
+                TlsSettings.LOCAL_ONLY,
+                new Exports(List.of()),
+                ServerSettings.DEFAULT,
+                it -> {}))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("disk server: cannot listen on 127.0.0.1:")
         .hasMessageContaining("choose a free port");
