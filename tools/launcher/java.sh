@@ -77,7 +77,7 @@ java_options() {
     options+=" -XX:-DisplayVMOutput -XX:CompilerDirectivesFile=$VMFT_HOME/tools/launcher/compilers.json"
   fi
   if [[ -s $1 && $1 != *[[:space:]]* ]]; then
-    options+=" -XX:SharedArchiveFile=$1 -Xlog:cds=off -Xlog:cds+dynamic=off -Xlog:class+path=off"
+    options+=" -XX:SharedArchiveFile=$1 -Xlog:cds=off,cds+dynamic=off,aot=off -Xlog:class+path=off"
   fi
   JAVA_OPTIONS="$options ${VMFT_EXTRA_JAVA_OPTS-}"
 }
@@ -184,11 +184,12 @@ archive_classes() {
   mv -f "$CLASS_ARCHIVE.new" "$CLASS_ARCHIVE" # whole, because others may be starting
 }
 
-# One run lists the classes that it loads; a second one writes the libraries' among them to the archive.
+# One run lists the classes that it loads; a second one writes the libraries' among them to the archive. picocli's classes are of
+# an old format, and the JVM would leave them out if it resolved their constants (@cp).
 archive_libraries() {
   local list=$LIBRARY_ARCHIVE.list
   warm_up '' -XX:DumpLoadedClassList="$list" --tls &&
-    grep -vE '(^| )vmft/' "$list" >"$list.kept" &&
+    grep -vE '(^| )vmft/|^@cp picocli/' "$list" >"$list.kept" &&
     "$JAVA_HOME/bin/java" -XX:+UseSerialGC -Xshare:dump -Xlog:cds=error -XX:SharedClassListFile="$list.kept" \
       -XX:SharedArchiveFile="$LIBRARY_ARCHIVE.new" -cp "$LIBRARIES" &&
     mv -f "$LIBRARY_ARCHIVE.new" "$LIBRARY_ARCHIVE" && rm "$list" "$list.kept"
