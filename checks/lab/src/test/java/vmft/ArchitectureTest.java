@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import vmft.core.Daemon;
 import vmft.core.DurableFile;
 import vmft.host.loops.Disposal;
 import vmft.host.loops.MachineFiles;
@@ -266,6 +267,21 @@ final class ArchitectureTest {
                           .getFullName()
                           .matches(
                               "java\\.(nio\\.file\\.Files\\.move|io\\.File\\.renameTo)\\(.*")));
+
+  /** Tasks name their executor; see {@link Daemon#executor}. */
+  @ArchTest
+  static final ArchRule noTaskRunsInTheCommonPool =
+      noClasses()
+          .should()
+          .accessTargetWhere(
+              describe(
+                  "uses the default executor",
+                  access ->
+                      access
+                          .getTarget()
+                          .getFullName()
+                          .matches(
+                              "java\\.util\\.concurrent\\.Complet\\w+\\.(\\w+Async|delayedExecutor)\\((?!.*Executor\\)).*")));
 
   /**
    * The library stays compatible, so neither its signatures nor its code may name anything else.

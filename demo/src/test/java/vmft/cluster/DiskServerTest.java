@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
 import vmft.cli.JavaCommand;
+import vmft.core.Daemon;
 import vmft.core.Term;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdUri;
@@ -73,7 +74,8 @@ final class DiskServerTest {
       assertThatThrownBy(() -> FileStore.open(image, false))
           .hasMessageContaining("locked by another program");
       try (BlockClient client = open(server.uri())) {
-        CompletableFuture<long[]> load = CompletableFuture.supplyAsync(() -> load(client));
+        CompletableFuture<long[]> load =
+            CompletableFuture.supplyAsync(() -> load(client), Daemon.executor("test"));
         for (int kill = 0; kill < KILLS; kill++) {
           awaitFurtherFlush();
           server.process().kill();

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.api.MachineException.Reason;
+import vmft.core.Daemon;
 
 /** Devices that a program adds. */
 class DeviceTest {
@@ -175,7 +176,10 @@ class DeviceTest {
           () -> {
             for (Runnable call : calls) {
               refusals.add(catchThrowable(call::run));
-              refusals.add(CompletableFuture.supplyAsync(() -> catchThrowable(call::run)).join());
+              refusals.add(
+                  CompletableFuture.supplyAsync(
+                          () -> catchThrowable(call::run), Daemon.executor("test"))
+                      .join());
             }
           };
       assertThat(vm.runUntilOff(SECOND)).isZero();

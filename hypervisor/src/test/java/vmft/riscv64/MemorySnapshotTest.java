@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import vmft.core.Daemon;
 import vmft.engine.GuestMemory;
 import vmft.engine.MemorySnapshot;
 import vmft.riscv64.AccessedBitsTest.Pages;
@@ -50,7 +51,8 @@ class MemorySnapshotTest extends EveryEngineTest {
         runWithDevice(guest, guest.engine.count() + 10_000, random);
         try (MemorySnapshot snapshot = snapshot(guest)) {
           byte[] before = ram(guest);
-          CompletableFuture<byte[]> seen = CompletableFuture.supplyAsync(() -> read(snapshot));
+          CompletableFuture<byte[]> seen =
+              CompletableFuture.supplyAsync(() -> read(snapshot), Daemon.executor("test"));
           runWithDevice(guest, guest.engine.count() + 100_000, random);
           assertThat(Arrays.equals(seen.join(), before)).as("round %d", round).isTrue();
         }

@@ -1,5 +1,6 @@
 package vmft.core;
 
+import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 
 /** Threads that do not keep the process alive. */
@@ -9,6 +10,14 @@ public final class Daemon {
   /** Makes the threads of an executor. */
   public static ThreadFactory threads(String name) {
     return task -> unstarted(name, task);
+  }
+
+  /**
+   * An executor that gives each task a thread of its own. The default of {@code CompletableFuture}
+   * has one thread on two processors, so a task that blocks there holds up all others.
+   */
+  public static Executor executor(String name) {
+    return task -> start(name, task);
   }
 
   public static Thread unstarted(String name, Runnable task) {

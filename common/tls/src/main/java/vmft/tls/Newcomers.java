@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import vmft.core.Daemon;
 
 /**
  * The connections to one server that have not sent a valid message yet. With TLS, such a message
@@ -23,6 +24,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Thread-safe.
  */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 public final class Newcomers {
   /**
    * Bounds memory and file descriptors. Even a flood of 10,000 connections a second leaves each of
@@ -142,7 +144,9 @@ public final class Newcomers {
   /** One timer for all. A timer for each would keep connections in memory that are closed. */
   private void sweepLater() {
     sweeping = true;
-    CompletableFuture.delayedExecutor(timeoutNanos / 4, TimeUnit.NANOSECONDS).execute(this::sweep);
+    CompletableFuture.delayedExecutor(
+            timeoutNanos / 4, TimeUnit.NANOSECONDS, Daemon.executor("newcomers"))
+        .execute(this::sweep);
   }
 
   private void sweep() {

@@ -17,6 +17,7 @@ import vmft.check.Operation;
 import vmft.check.Operation.Answer;
 import vmft.check.Operation.Answer.Status;
 import vmft.check.Operation.Request;
+import vmft.core.Daemon;
 import vmft.demo.kv.ToyStore.Faults;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.ClientThreads;
@@ -99,7 +100,8 @@ class KvClientTest {
   void ignoresAnswersToOtherRequests() throws Exception {
     try (UdpSocket store = guest.open(KvClient.PORT);
         KvClient client = client(1, KvClient.RETRY_AFTER)) {
-      CompletableFuture<Operation> operation = CompletableFuture.supplyAsync(() -> get(client));
+      CompletableFuture<Operation> operation =
+          CompletableFuture.supplyAsync(() -> get(client), Daemon.executor("test"));
       UdpSocket.Received request = store.receive(Duration.ofSeconds(10)).orElseThrow();
       reply(store, request, response(1, 0, 111));
       reply(store, request, response(2, 1, 222));

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Welcome;
+import vmft.core.Daemon;
 import vmft.core.Term;
 import vmft.log.MachineIdentity;
 import vmft.tls.CertificateAuthority;
@@ -179,16 +180,19 @@ final class EncryptedChannelTest {
         ChannelClient client = new ChannelClient(own);
         Socket there = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       CompletableFuture<Void> forwarding =
-          CompletableFuture.runAsync(() -> {
-            try (Socket here = wire.accept()) {
-              var unused =
-                  CompletableFuture.runAsync(
-                      () -> forward(there, here, new ByteArrayOutputStream()));
-              forward(here, there, sent);
-            } catch (IOException e) {
-              throw new UncheckedIOException(e);
-            }
-          });
+          CompletableFuture.runAsync(
+              () -> {
+                try (Socket here = wire.accept()) {
+                  var unused =
+                      CompletableFuture.runAsync(
+                          () -> forward(there, here, new ByteArrayOutputStream()),
+                          Daemon.executor("test"));
+                  forward(here, there, sent);
+                } catch (IOException e) {
+                  throw new UncheckedIOException(e);
+                }
+              },
+              Daemon.executor("test"));
       connect(client, answers, wire.getLocalPort());
       assertThat(received.message()).isEqualTo(HELLO);
       partners.take().close("recorded");

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import vmft.core.Daemon;
 import vmft.nbd.server.Export;
 import vmft.nbd.server.Exports;
 import vmft.nbd.server.netty.NbdServer;
@@ -119,7 +120,7 @@ final class DiskCommandTest {
               ServerSettings.DEFAULT,
               event -> {});
       String uri = "nbd://127.0.0.1:%d/disk".formatted(server.address().getPort());
-      CompletableFuture<Void> closed = reading.thenRunAsync(server::close);
+      CompletableFuture<Void> closed = reading.thenRunAsync(server::close, Daemon.executor("test"));
       try {
         assertThat(run(ExitStatus.FAILED, "disk", "copy", uri, copy.toString()))
             .contains("connection to " + uri, copy + " is unchanged; repeat the command")

@@ -38,6 +38,7 @@ import vmft.channel.netty.HeartbeatSocket;
 import vmft.channel.netty.LogChannel;
 import vmft.console.ConsoleHistory;
 import vmft.console.GuestConsole;
+import vmft.core.Daemon;
 import vmft.core.Term;
 import vmft.debug.Gdb;
 import vmft.debug.MachineDebugger;
@@ -159,16 +160,18 @@ class JoinedMachineTest {
         await(() -> live.status().isProtected() && backup.status().isProtected());
         debugger.serve(live, machine, Engine.of(identity(loaded, machine).engine()), entries -> {});
         CompletableFuture<String> gdb =
-            CompletableFuture.supplyAsync(() ->
-                Gdb.run(
-                    image,
-                    debugger.port(),
-                    List.of(
-                        "break uart_put",
-                        "continue",
-                        "backtrace",
-                        "set var $a0 = 1234",
-                        "detach")));
+            CompletableFuture.supplyAsync(
+                () ->
+                    Gdb.run(
+                        image,
+                        debugger.port(),
+                        List.of(
+                            "break uart_put",
+                            "continue",
+                            "backtrace",
+                            "set var $a0 = 1234",
+                            "detach")),
+                Daemon.executor("test"));
         await(debugger::looks);
         type(live, "looked at\n");
         await(() -> liveConsole.text().contains("1: looked at"));

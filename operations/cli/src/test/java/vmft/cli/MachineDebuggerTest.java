@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import vmft.core.Daemon;
 import vmft.core.FreePorts;
 import vmft.debug.Gdb;
 import vmft.setup.TestGuests;
@@ -45,14 +46,16 @@ class MachineDebuggerTest {
     Path trace = folder.resolve("trace");
     int port = FreePorts.next();
     CompletableFuture<Integer> machine =
-        CompletableFuture.supplyAsync(() ->
-            vmft(
-                "run",
-                "" + image,
-                "--gdb=" + port,
-                "--stopped",
-                "--console=" + console(),
-                "--trace=" + trace));
+        CompletableFuture.supplyAsync(
+            () ->
+                vmft(
+                    "run",
+                    "" + image,
+                    "--gdb=" + port,
+                    "--stopped",
+                    "--console=" + console(),
+                    "--trace=" + trace),
+            Daemon.executor("test"));
 
     String output = Gdb.run(image, port, List.of(commands));
 
@@ -141,14 +144,16 @@ class MachineDebuggerTest {
     assertThat(vmft("run", "" + image, "--trace=" + trace, "--console=/dev/null")).isZero();
     int port = FreePorts.next();
     CompletableFuture<Integer> machine =
-        CompletableFuture.supplyAsync(() ->
-            vmft(
-                "run",
-                "--from=" + trace,
-                "--at=100",
-                "--gdb=" + port,
-                "--stopped",
-                "--console=" + console()));
+        CompletableFuture.supplyAsync(
+            () ->
+                vmft(
+                    "run",
+                    "--from=" + trace,
+                    "--at=100",
+                    "--gdb=" + port,
+                    "--stopped",
+                    "--console=" + console()),
+            Daemon.executor("test"));
 
     Gdb.run(image, port, List.of("break power_off", "continue", "disconnect"));
     String output =
@@ -166,7 +171,8 @@ class MachineDebuggerTest {
     int port = FreePorts.next();
     CompletableFuture<Integer> machine =
         CompletableFuture.supplyAsync(
-            () -> vmft("run", "" + image, "--gdb=" + port, "--stopped", "--console=" + console()));
+            () -> vmft("run", "" + image, "--gdb=" + port, "--stopped", "--console=" + console()),
+            Daemon.executor("test"));
 
     try (Socket gdb = connect(port, machine)) {
       Files.delete(image); // the copy must not need the file, which make may replace

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import vmft.cli.Main;
+import vmft.core.Daemon;
 import vmft.core.FreePorts;
 import vmft.riscv64.MemoryMap;
 import vmft.setup.TestGuests;
@@ -48,15 +49,17 @@ class RandomChangesTest {
     String trace = folder.resolve("trace").toString();
     int port = FreePorts.next();
     CompletableFuture<Integer> machine =
-        CompletableFuture.supplyAsync(() ->
-            vmft(
-                "run",
-                "" + TestGuests.path(guest),
-                "--smp=" + harts,
-                "--gdb=" + port,
-                "--stopped",
-                "--trace=" + trace,
-                "--console=" + folder.resolve("console")));
+        CompletableFuture.supplyAsync(
+            () ->
+                vmft(
+                    "run",
+                    "" + TestGuests.path(guest),
+                    "--smp=" + harts,
+                    "--gdb=" + port,
+                    "--stopped",
+                    "--trace=" + trace,
+                    "--console=" + folder.resolve("console")),
+            Daemon.executor("test"));
 
     try (Socket socket = connect(port, machine)) {
       gdb = new GdbPackets(socket.getInputStream(), socket.getOutputStream());

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import vmft.core.Daemon;
 import vmft.machine.Machine;
 import vmft.playback.Recording;
 import vmft.playback.TraceStarts;
@@ -27,7 +28,8 @@ public final class Gdb {
         GdbListener listener = new GdbListener(0);
         Debugger debugger = debugger(image, trace)) {
       CompletableFuture<String> output =
-          CompletableFuture.supplyAsync(() -> run(image, listener.port(), commands));
+          CompletableFuture.supplyAsync(
+              () -> run(image, listener.port(), commands), Daemon.executor("test"));
       try (GdbListener.Connection connection = listener.accept()) {
         connection.serve(debugger, line -> {});
       }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import vmft.core.Daemon;
 import vmft.log.LogEntry;
 import vmft.log.LogEntry.Command;
 import vmft.log.LogEntry.Control;
@@ -116,7 +117,9 @@ class SnapshotReplayTest {
       List<LogEntry> log, CompletableFuture<Taken> taken) {
     return (at, captured) -> {
       int logEnd = log.size();
-      var unused = taken.completeAsync(() -> new Taken(captured.number(), logEnd, read(captured)));
+      var unused =
+          taken.completeAsync(
+              () -> new Taken(captured.number(), logEnd, read(captured)), Daemon.executor("test"));
       return true;
     };
   }

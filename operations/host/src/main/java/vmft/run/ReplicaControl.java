@@ -30,6 +30,7 @@ import vmft.channel.netty.Responder;
 import vmft.control.ControlSocket;
 import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
+import vmft.core.Daemon;
 import vmft.core.MachineId;
 import vmft.core.Program;
 import vmft.engine.jit.memory.WindowRules;
@@ -350,7 +351,9 @@ public final class ReplicaControl implements Responder, AutoCloseable {
               return written.join().isEmpty();
             })
             : replica.save((at, snapshot) -> {
-              var unused = written.completeAsync(() -> write(file, guest, at, snapshot));
+              var unused =
+                  written.completeAsync(
+                      () -> write(file, guest, at, snapshot), Daemon.executor("snapshot-writer"));
             });
     var unused = begun.thenAccept(obstacle -> obstacle.ifPresent(it -> written.complete(obstacle)));
     return report(written.join().map(Objection::text).orElse(null));

@@ -104,7 +104,7 @@ public final class TermClaimer implements AutoCloseable {
               answer.accept(verdict);
               return verdict != Verdict.UNKNOWN;
             })
-            .thenAcceptAsync(probes); // it may look for the cause
+            .thenAcceptAsync(probes, Daemon.executor("arbiter-probe")); // it may look for the cause
   }
 
   /**

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Welcome;
 import vmft.channel.ReplicaId;
+import vmft.core.Daemon;
 import vmft.core.Term;
 import vmft.device.disk.RemoteDisk.Use;
 import vmft.log.LogPosition;
@@ -141,7 +142,8 @@ class ReplicaAgentTest {
         };
     agent.deposit((to, now) -> {
       agent.beginSharedRun();
-      CompletableFuture.runAsync(() -> agent.deliver((shared, at) -> agent.write(faulty)))
+      CompletableFuture.runAsync(
+              () -> agent.deliver((shared, at) -> agent.write(faulty)), Daemon.executor("test"))
           .exceptionally(lost -> null) // as a thread that ends without a word
           .join();
       agent.endSharedRun();

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Daemon;
 import vmft.core.Term;
 import vmft.nbd.ExportName;
 import vmft.nbd.Holder;
@@ -180,17 +181,20 @@ final class ExportTest {
   void openingWaitsForRunningWritesAndRefusesQueuedOnes() throws Exception {
     Session old = open("m", 1, true);
     CountDownLatch begun = store.hold();
-    CompletableFuture<Outcome> first = CompletableFuture.supplyAsync(() -> write(old, 0, 1));
+    CompletableFuture<Outcome> first =
+        CompletableFuture.supplyAsync(() -> write(old, 0, 1), Daemon.executor("test"));
     assertThat(begun.await(10, TimeUnit.SECONDS)).isTrue();
     old.arrive();
     CompletableFuture<Session> opening =
-        CompletableFuture.supplyAsync(() -> {
-          try {
-            return open("m", 2, false);
-          } catch (Exception e) {
-            throw new IllegalStateException(e);
-          }
-        });
+        CompletableFuture.supplyAsync(
+            () -> {
+              try {
+                return open("m", 2, false);
+              } catch (Exception e) {
+                throw new IllegalStateException(e);
+              }
+            },
+            Daemon.executor("test"));
     while (!kinds().contains(ServerEvent.Kind.SHUT_OUT)) {
       Thread.onSpinWait();
     }
@@ -222,18 +226,21 @@ final class ExportTest {
   void openingWaitsForRunningWriteOfClosedConnection() throws Exception {
     Session old = open("m", 1, true);
     CountDownLatch begun = store.hold();
-    CompletableFuture<Outcome> running = CompletableFuture.supplyAsync(() -> write(old, 0, 1));
+    CompletableFuture<Outcome> running =
+        CompletableFuture.supplyAsync(() -> write(old, 0, 1), Daemon.executor("test"));
     assertThat(begun.await(10, TimeUnit.SECONDS)).isTrue();
     old.close();
     CompletableFuture<Byte> opening =
-        CompletableFuture.supplyAsync(() -> {
-          try {
-            open("n", 1, true);
-            return store.at(0);
-          } catch (Exception e) {
-            throw new IllegalStateException(e);
-          }
-        });
+        CompletableFuture.supplyAsync(
+            () -> {
+              try {
+                open("n", 1, true);
+                return store.at(0);
+              } catch (Exception e) {
+                throw new IllegalStateException(e);
+              }
+            },
+            Daemon.executor("test"));
     while (events.stream().filter(it -> it.kind() == ServerEvent.Kind.SHUT_OUT).count() < 1) {
       Thread.onSpinWait();
     }

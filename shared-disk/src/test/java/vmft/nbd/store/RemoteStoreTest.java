@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Daemon;
 import vmft.core.Term;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdUri;
@@ -94,10 +95,12 @@ final class RemoteStoreTest {
       RemoteStore store = open(new NbdUri("127.0.0.1", relay.port(), "disk", false));
       relay.close();
       CompletableFuture<Void> write =
-          CompletableFuture.runAsync(() ->
-              assertThatThrownBy(() -> store.write(0, ByteBuffer.allocate(8192)))
-                  .isInstanceOf(IOException.class)
-                  .hasMessageContaining("closed"));
+          CompletableFuture.runAsync(
+              () ->
+                  assertThatThrownBy(() -> store.write(0, ByteBuffer.allocate(8192)))
+                      .isInstanceOf(IOException.class)
+                      .hasMessageContaining("closed"),
+              Daemon.executor("test"));
       store.close();
       write.get(10, TimeUnit.SECONDS);
     }

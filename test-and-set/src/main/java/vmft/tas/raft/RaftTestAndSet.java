@@ -211,7 +211,7 @@ public final class RaftTestAndSet implements TestAndSet {
       Member member, UUID group, String from, String end, int expected) throws IOException {
     int atOnce = Math.min(expected + 2, Command.Read.MAX);
     List<Winner> claims = new ArrayList<>();
-    for (String first = from; ; first = nameOf(claims.remove(claims.size() - 1))) {
+    for (String first = from; ; first = nameOf(claims.removeLast())) {
       byte[] read = new Command.Read(first, atOnce).encodeRequest();
       List<Winner> next =
           execute(member, group, List.of(), read).claims().stream()
@@ -277,7 +277,8 @@ public final class RaftTestAndSet implements TestAndSet {
           if (yes
               && replicas.group().cluster().isEmpty()
               && probesAnswered.incrementAndGet() == 2) {
-            CompletableFuture.delayedExecutor(SECONDS_TO_WARM_UP, TimeUnit.SECONDS)
+            CompletableFuture.delayedExecutor(
+                    SECONDS_TO_WARM_UP, TimeUnit.SECONDS, Daemon.executor("arbiter-warm-up"))
                 .execute(() -> warmUp(WARM_UP_PROBES));
           }
         });

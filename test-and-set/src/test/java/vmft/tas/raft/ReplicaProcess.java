@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import vmft.core.Daemon;
 import vmft.tls.TlsSettings;
 
 /** A replica process that can be killed, frozen and thawed. */
@@ -29,7 +30,7 @@ final class ReplicaProcess {
       throw new UncheckedIOException(e);
     }
     BufferedReader output = process.inputReader(UTF_8);
-    firstLine = CompletableFuture.supplyAsync(() -> readLine(output));
+    firstLine = CompletableFuture.supplyAsync(() -> readLine(output), Daemon.executor("test"));
   }
 
   /**

@@ -104,7 +104,8 @@ public final class Examiner implements AutoCloseable {
     }
     TestPorts ports = TestPorts.open(ThisHost.address(hosts), Ports.forGateway(hosts).port());
     open.add(ports);
-    CompletableFuture.delayedExecutor(OPEN_SECONDS, TimeUnit.SECONDS).execute(ports::close);
+    CompletableFuture.delayedExecutor(OPEN_SECONDS, TimeUnit.SECONDS, Daemon.executor("test-ports"))
+        .execute(ports::close);
     return ports.offer();
   }
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.Daemon;
 import vmft.nbd.server.Export;
 import vmft.nbd.server.Exports;
 import vmft.nbd.server.MemoryStore;
@@ -83,13 +84,15 @@ final class NbdServerTest {
   }
 
   private static <T> CompletableFuture<T> meanwhile(NetworkAction<T> action) {
-    return CompletableFuture.supplyAsync(() -> {
-      try {
-        return action.run();
-      } catch (IOException e) {
-        throw new IllegalStateException(e);
-      }
-    });
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return action.run();
+          } catch (IOException e) {
+            throw new IllegalStateException(e);
+          }
+        },
+        Daemon.executor("test"));
   }
 
   @Test
@@ -242,7 +245,8 @@ final class NbdServerTest {
       CountDownLatch begun = store.hold();
       client.write(1, 0, (byte) 5);
       assertThat(begun.await(10, TimeUnit.SECONDS)).isTrue();
-      CompletableFuture<Void> closing = CompletableFuture.runAsync(server::close);
+      CompletableFuture<Void> closing =
+          CompletableFuture.runAsync(server::close, Daemon.executor("test"));
       while (!refusesConnections()) {
         Thread.onSpinWait();
       }
