@@ -67,9 +67,9 @@
 
     <!-- Tools of the build. -->
     <errorprone.version>2.54.0</errorprone.version>
-    <!-- Mere style: a @return alone is summary enough, an operator table is known, old switches may stay, an
+    <!-- Mere style: a @return alone is summary enough, an operator table is known, old switches and names may stay, an
          enum's ordinal may index an array; and the annotation of format methods would be one more library. -->
-    <errorprone.off>-Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:AnnotateFormatMethod:OFF -Xep:EnumOrdinal:OFF</errorprone.off>
+    <errorprone.off>-Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:AnnotateFormatMethod:OFF -Xep:EnumOrdinal:OFF -Xep:UnnamedVariable:OFF -Xep:IfChainToSwitch:OFF -Xep:RefactorSwitch:OFF -Xep:InlineFormatString:OFF -Xep:ExposedPrivateType:OFF -Xep:AvoidCommonTypeNames:OFF -Xep:ListRemoveAmbiguous:OFF</errorprone.off>
     <google-java-format.version>2.0.0</google-java-format.version>
     <spotless.plugin.version>3.12.0</spotless.plugin.version>
     <compiler.plugin.version>3.16.0</compiler.plugin.version>
@@ -495,8 +495,9 @@
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <!-- classfile only finds that jars of libraries name annotations which they do not bring along. -->
-                <arg>-Xlint:all,-processing,-serial,-options,-try,-classfile</arg>
+                <!-- classfile only finds that jars of libraries name annotations which they do not bring along.
+                     protoc writes cases that fall through; Error Prone finds those in our own code. -->
+                <arg>-Xlint:all,-processing,-serial,-options,-try,-classfile,-fallthrough</arg>
                 <!-- A record may hold bytes: it is a value by agreement, never changed after construction. -->
                 <arg>-Xplugin:ErrorProne -Xep:ArrayRecordComponent:OFF -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* ${errorprone.off}</arg>
               </compilerArgs>

@@ -21,6 +21,7 @@ import vmft.core.Daemon;
  * <p>{@link #cut} drops everything in both directions and closes nothing, as a broken cable does.
  * {@link #hold} delays what clients send over TCP until {@link #release}. Thread-safe.
  */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 public final class Relay implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 << 10;
 

@@ -146,7 +146,7 @@ public interface CpuEngine<S extends CpuState> extends AutoCloseable {
    * notice this. The caller closes the snapshot.
    *
    * @param since number of an earlier snapshot of this engine, counted from 1, with which {@link
-   *     MemorySnapshot#isChanged} compares; 0 for none
+   *     MemorySnapshot#nextChanged} compares; 0 for none
    */
   default MemorySnapshot snapshotMemory(int since) {
     return MemorySnapshot.copyOf(memory());

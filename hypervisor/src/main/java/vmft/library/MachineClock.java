@@ -5,6 +5,7 @@ import vmft.engine.GuestClock;
 /** The time and the random numbers of a {@link LiveMachine}. Times are ticks of 100 ns. */
 public abstract class MachineClock extends GuestClock {
   /** Starts where the guest has seen {@code ticks} at {@code count}. */
+  @SuppressWarnings("this-escape") // resume only sets fields of GuestClock
   protected MachineClock(long ticks, long count, long originNanos) {
     super(ticks, originNanos);
     resume(ticks, count);

@@ -7,6 +7,7 @@ import vmft.engine.GuestMemory;
 import vmft.engine.MemorySnapshot;
 
 /** Copies the pages of RAM that have changed between two checkpoints. */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 final class CheckpointMemory {
   private static final int PAGE_BYTES = MemorySnapshot.PAGE_BYTES;
 

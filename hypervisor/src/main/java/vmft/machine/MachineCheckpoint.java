@@ -15,6 +15,7 @@ import vmft.engine.MemorySnapshot;
  * @param blocks what the guest has written to its image disk, by block number; never modified
  * @param disk identifies the blocks
  */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 public record MachineCheckpoint(
     long count,
     int outputs,

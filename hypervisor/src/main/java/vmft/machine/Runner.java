@@ -259,37 +259,32 @@ final class Runner {
       throw new IllegalStateException("event: expected a machine that is on, found powered off");
     }
     atCheckpoint = false;
-    if (event instanceof LogEntry.TimerExpired) {
-      board.expireTimers();
-    } else if (event instanceof LogEntry.WallClockSet set) {
-      board.clock().setEpoch(set.epochNanos());
-    } else if (event instanceof LogEntry.ConsoleInput input) {
-      devices.consoleInput.receive(input.value());
-    } else if (event instanceof LogEntry.FrameReceived received) {
-      devices.net.receive(received.frame(), received.segmentBytes());
-    } else if (event instanceof LogEntry.RandomBytes random) {
-      devices.rng.supply(random.bytes());
-    } else if (event instanceof LogEntry.DiskData data) {
-      remoteDisk()
-          .awaiting(data.request())
-          .receiveData(data.request(), data.offset(), data.bytes());
-    } else if (event instanceof LogEntry.DiskDone done) {
-      remoteDisk().awaiting(done.request()).complete(done.request(), done.ok());
-    } else if (event instanceof LogEntry.Edit edit) {
-      edits.apply(edit);
-    } else if (event instanceof LogEntry.Control control) {
-      stepEnd = Long.MAX_VALUE;
-      switch (control.command()) {
-        case POWER_OFF -> poweredOff = true;
-        case RESET, REVIVE -> reset();
-        case POWER_BUTTON -> board.pressPowerButton();
-        case CHECKPOINT -> engine.dropCaches();
-        case NEXT_HART -> harts.endTurn();
-        case STEP -> stepEnd = count() + 1;
+    switch (event) {
+      case LogEntry.TimerExpired _ -> board.expireTimers();
+      case LogEntry.WallClockSet set -> board.clock().setEpoch(set.epochNanos());
+      case LogEntry.ConsoleInput input -> devices.consoleInput.receive(input.value());
+      case LogEntry.FrameReceived received ->
+          devices.net.receive(received.frame(), received.segmentBytes());
+      case LogEntry.RandomBytes random -> devices.rng.supply(random.bytes());
+      case LogEntry.DiskData data ->
+          remoteDisk()
+              .awaiting(data.request())
+              .receiveData(data.request(), data.offset(), data.bytes());
+      case LogEntry.DiskDone done ->
+          remoteDisk().awaiting(done.request()).complete(done.request(), done.ok());
+      case LogEntry.Edit edit -> edits.apply(edit);
+      case LogEntry.Control control -> {
+        stepEnd = Long.MAX_VALUE;
+        switch (control.command()) {
+          case POWER_OFF -> poweredOff = true;
+          case RESET, REVIVE -> reset();
+          case POWER_BUTTON -> board.pressPowerButton();
+          case CHECKPOINT -> engine.dropCaches();
+          case NEXT_HART -> harts.endTurn();
+          case STEP -> stepEnd = count() + 1;
+        }
+        atCheckpoint = control.command() == Command.CHECKPOINT;
       }
-      atCheckpoint = control.command() == Command.CHECKPOINT;
-    } else {
-      throw new AssertionError("event of unknown kind: " + event);
     }
     settle();
     harts.chooseNext();

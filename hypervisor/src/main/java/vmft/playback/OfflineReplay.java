@@ -259,7 +259,7 @@ public final class OfflineReplay implements AutoCloseable {
         edits.headSet(machine.count()).clear();
         edits.add(edit.count());
       }
-      if (!LogEntry.isAnswer(entry) && !(entry instanceof LogEntry.OutputProduced)) {
+      if (!(entry instanceof LogEntry.Answer) && !(entry instanceof LogEntry.OutputProduced)) {
         ahead.forEach(log::receive);
         ahead.clear();
         log.extendHorizon(entry.count());

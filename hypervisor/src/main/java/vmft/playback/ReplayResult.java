@@ -43,7 +43,7 @@ public record ReplayResult(
    * @param seconds that they took together
    */
   public static ReplayResult joined(List<ReplayResult> slices, String difference, double seconds) {
-    ReplayResult last = slices.get(slices.size() - 1);
+    ReplayResult last = slices.getLast();
     return new ReplayResult(
         last.same && difference.isEmpty(),
         last.same ? difference : last.difference,

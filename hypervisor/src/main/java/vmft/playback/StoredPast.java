@@ -74,7 +74,7 @@ public final class StoredPast implements Recording, Starts, AutoCloseable {
     if (usable.isEmpty()) {
       throw new StoreException(damage.get(0));
     }
-    SnapshotHeader newest = intact.get(usable.get(usable.size() - 1));
+    SnapshotHeader newest = intact.get(usable.getLast());
     TraceHeader description =
         new TraceHeader(
             newest.vmft(), newest.continued(), Role.UNPROTECTED, 0, newest.guestFiles());

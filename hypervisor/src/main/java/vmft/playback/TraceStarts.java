@@ -38,7 +38,7 @@ public final class TraceStarts implements Starts {
     counts.add(0L);
     positions.add(LogPosition.START);
     List<TraceBlock> blocks = trace.blocks();
-    LogPosition end = blocks.isEmpty() ? LogPosition.START : blocks.get(blocks.size() - 1).end();
+    LogPosition end = blocks.isEmpty() ? LogPosition.START : blocks.getLast().end();
     for (TraceCheckpoints.Saved each : saved.all()) {
       if (end.isAtLeast(each.next())) { // a killed process leaves a trace without its last second
         counts.add(each.at().count());

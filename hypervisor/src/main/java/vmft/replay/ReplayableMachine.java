@@ -113,7 +113,7 @@ public interface ReplayableMachine {
         later.add(request);
       }
     }
-    return later;
+    return List.copyOf(later);
   }
 
   /** The outstanding disk request with this number. */

@@ -115,7 +115,7 @@ public final class Replayer implements EventSource {
     if (entry instanceof OutputProduced output) {
       lastOutputEnd = receivedEnd.plus(1);
       expectedOutputs.addLast(new ExpectedOutput(receivedEnd, output));
-    } else if (LogEntry.isAnswer(entry)) {
+    } else if (entry instanceof LogEntry.Answer) {
       answers.addLast(entry);
       if (entry instanceof ClockRead read) {
         lastTicks = Math.max(lastTicks, read.ticks());

@@ -17,6 +17,7 @@ import vmft.device.StateWriter;
  * makes the source pending again. A strictly level-triggered gateway would re-raise on completion,
  * and drivers written for QEMU's UART transmit interrupt would loop.
  */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 public final class Plic implements Device {
   /** Sources are numbered from 1 to this. */
   public static final int SOURCES = 95;

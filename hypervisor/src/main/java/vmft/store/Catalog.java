@@ -117,7 +117,7 @@ public record Catalog(
     if (checkpoints.isEmpty()) {
       throw new StoreException("it has no checkpoint");
     }
-    return checkpoints.get(checkpoints.size() - 1);
+    return checkpoints.getLast();
   }
 
   /** What has to be restored to get to a checkpoint, oldest first; empty if a file is missing. */

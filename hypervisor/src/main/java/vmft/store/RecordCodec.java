@@ -132,15 +132,19 @@ final class RecordCodec {
 
   private static byte[] body(LogRecord record) {
     StateWriter out = new StateWriter();
-    if (record instanceof Header header) {
-      out.putBytes(Json.line(header).getBytes(UTF_8));
-    } else if (record instanceof Entries entries) {
-      out.putInt(entries.count()).putLong(entries.horizon()).putLong(entries.ticks());
-      out.putLong(entries.millis()).putBytes(entries.packed());
-    } else if (record instanceof Overwritten old) {
-      out.putLong(old.checkpoint()).putLong(old.offset()).putInt(old.length()).putBytes(old.data());
-    } else if (record instanceof VolumeSince since) {
-      out.putLong(since.checkpoint());
+    switch (record) {
+      case Header header -> out.putBytes(Json.line(header).getBytes(UTF_8));
+      case Entries entries -> {
+        out.putInt(entries.count()).putLong(entries.horizon()).putLong(entries.ticks());
+        out.putLong(entries.millis()).putBytes(entries.packed());
+      }
+      case Overwritten old ->
+          out.putLong(old.checkpoint())
+              .putLong(old.offset())
+              .putInt(old.length())
+              .putBytes(old.data());
+      case VolumeSince since -> out.putLong(since.checkpoint());
+      case Continued _ -> {}
     }
     return out.toBytes();
   }

@@ -41,6 +41,6 @@ public record RestoredChain(
   }
 
   CheckpointName last() {
-    return chain.get(chain.size() - 1);
+    return chain.getLast();
   }
 }

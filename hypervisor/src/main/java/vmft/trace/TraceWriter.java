@@ -132,7 +132,7 @@ public final class TraceWriter implements MarkSink, AutoCloseable {
     }
     try (TraceReader old = TraceReader.open(path)) {
       List<TraceBlock> blocks = old.blocks();
-      long kept = blocks.get(blocks.size() - 1).end().value() - dropped;
+      long kept = blocks.getLast().end().value() - dropped;
       int number = blocks.size() - 1;
       while (blocks.get(number).first().value() > kept) {
         number--;

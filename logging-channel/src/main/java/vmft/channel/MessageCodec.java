@@ -57,60 +57,62 @@ public final class MessageCodec {
    */
   static Envelope encode(long term, long sequence, Message message) {
     Envelope.Builder envelope = Envelope.newBuilder().setTerm(term).setSequence(sequence);
-    if (message instanceof Batch batch) {
-      envelope.setBatch(encode(batch));
-    } else if (message instanceof Acknowledgement acknowledgement) {
-      envelope
-          .getAcknowledgementBuilder()
-          .setReceivedEnd(acknowledgement.receivedEnd().value())
-          .setExecutedCount(acknowledgement.executedCount())
-          .setNetworkConnected(acknowledgement.networkConnected())
-          .setContact(Math.max(0, CONTACTS.indexOf(acknowledgement.contact())))
-          .setObstacle(acknowledgement.obstacle())
-          .setSilenceLimitMillis(acknowledgement.silenceLimitMillis())
-          .setUnstored(acknowledgement.receivedEnd().value() - acknowledgement.storedEnd().value());
-    } else if (message instanceof Hello hello) {
-      envelope
-          .getHelloBuilder()
-          .setProtocolVersion(PROTOCOL_VERSION)
-          .setPairing(IdentityCodec.encode(hello.identity()))
-          .setLongestSilence(hello.longestSilence())
-          .setArbiter(hello.arbiter())
-          .setTakesOver(hello.takesOver())
-          .setSilenceCap(hello.silenceCap())
-          .setMachineKey(ByteString.copyFrom(hello.identity().machine().keyFor(Reader.REPLICA)));
-      encode(hello.sender()).ifPresent(envelope.getHelloBuilder()::setSender);
-    } else if (message instanceof Welcome welcome) {
-      envelope
-          .getWelcomeBuilder()
-          .setSilenceCap(welcome.silenceCap())
-          .setKnowsWallClock(welcome.knowsWallClock());
-    } else if (message instanceof Refusal refusal) {
-      envelope.getRefusalBuilder().setReason(refusal.reason());
-    } else if (message instanceof Join join) {
-      envelope
-          .getJoinBuilder()
-          .setProtocolVersion(PROTOCOL_VERSION)
-          .setArbiter(join.arbiter())
-          .setMachineVersion(join.machineVersion())
-          .setSecond(join.second());
-      encode(join.sender()).ifPresent(envelope.getJoinBuilder()::setSender);
-    } else if (message instanceof Members members) {
-      envelope.getMembersBuilder().setTerm(members.term()).setOther(members.other().text());
-    } else if (message instanceof Rejoin rejoin) {
-      envelope
-          .getRejoinBuilder()
-          .setReceivedEnd(rejoin.logEnd().value())
-          .setHorizon(rejoin.horizon());
-      encode(rejoin.sender()).ifPresent(envelope.getRejoinBuilder()::setSender);
-    } else if (message instanceof Snapshot snapshot) {
-      envelope.setSnapshot(encode(snapshot));
-    } else if (message instanceof SnapshotPart part) {
-      envelope.getSnapshotPartBuilder().setData(UnsafeByteOperations.unsafeWrap(part.data()));
-    } else if (message instanceof Begin begin) {
-      envelope.getBeginBuilder().setPosition(begin.position().value());
-    } else if (message instanceof HandOver handOver) {
-      envelope.getHandOverBuilder().setReason(handOver.reason());
+    switch (message) {
+      case Batch batch -> envelope.setBatch(encode(batch));
+      case Acknowledgement acknowledgement ->
+          envelope
+              .getAcknowledgementBuilder()
+              .setReceivedEnd(acknowledgement.receivedEnd().value())
+              .setExecutedCount(acknowledgement.executedCount())
+              .setNetworkConnected(acknowledgement.networkConnected())
+              .setContact(Math.max(0, CONTACTS.indexOf(acknowledgement.contact())))
+              .setObstacle(acknowledgement.obstacle())
+              .setSilenceLimitMillis(acknowledgement.silenceLimitMillis())
+              .setUnstored(
+                  acknowledgement.receivedEnd().value() - acknowledgement.storedEnd().value());
+      case Hello hello -> {
+        envelope
+            .getHelloBuilder()
+            .setProtocolVersion(PROTOCOL_VERSION)
+            .setPairing(IdentityCodec.encode(hello.identity()))
+            .setLongestSilence(hello.longestSilence())
+            .setArbiter(hello.arbiter())
+            .setTakesOver(hello.takesOver())
+            .setSilenceCap(hello.silenceCap())
+            .setMachineKey(ByteString.copyFrom(hello.identity().machine().keyFor(Reader.REPLICA)));
+        encode(hello.sender()).ifPresent(envelope.getHelloBuilder()::setSender);
+      }
+      case Welcome welcome ->
+          envelope
+              .getWelcomeBuilder()
+              .setSilenceCap(welcome.silenceCap())
+              .setKnowsWallClock(welcome.knowsWallClock());
+      case Refusal refusal -> envelope.getRefusalBuilder().setReason(refusal.reason());
+      case Join join -> {
+        envelope
+            .getJoinBuilder()
+            .setProtocolVersion(PROTOCOL_VERSION)
+            .setArbiter(join.arbiter())
+            .setMachineVersion(join.machineVersion())
+            .setSecond(join.second());
+        encode(join.sender()).ifPresent(envelope.getJoinBuilder()::setSender);
+      }
+      case Members members ->
+          envelope.getMembersBuilder().setTerm(members.term()).setOther(members.other().text());
+      case Rejoin rejoin -> {
+        envelope
+            .getRejoinBuilder()
+            .setReceivedEnd(rejoin.logEnd().value())
+            .setHorizon(rejoin.horizon());
+        encode(rejoin.sender()).ifPresent(envelope.getRejoinBuilder()::setSender);
+      }
+      case Snapshot snapshot -> envelope.setSnapshot(encode(snapshot));
+      case SnapshotPart part ->
+          envelope.getSnapshotPartBuilder().setData(UnsafeByteOperations.unsafeWrap(part.data()));
+      case Begin begin -> envelope.getBeginBuilder().setPosition(begin.position().value());
+      case HandOver handOver -> envelope.getHandOverBuilder().setReason(handOver.reason());
+      case Message.Question _, Message.Answer _ ->
+          throw new IllegalArgumentException("QuestionCodec encodes " + message);
     }
     return envelope.build();
   }

@@ -256,6 +256,6 @@ final class FollowerDisk implements ReplayDisk {
       }
     }
     answers.clear();
-    return unused;
+    return List.copyOf(unused);
   }
 }

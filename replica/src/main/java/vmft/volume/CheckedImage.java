@@ -226,7 +226,7 @@ public final class CheckedImage implements BlockStore {
     List<ByteRange> pieces = new ArrayList<>();
     long end = offset + length;
     int size = layout.blockBytes();
-    for (long at = offset; at < end; at = pieces.get(pieces.size() - 1).end()) {
+    for (long at = offset; at < end; at = pieces.getLast().end()) {
       boolean partial = at % size != 0 || end - at < size;
       long limit =
           partial

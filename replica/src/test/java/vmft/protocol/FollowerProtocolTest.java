@@ -560,7 +560,7 @@ class FollowerProtocolTest {
 
   private Acknowledgement lastAcknowledgement() {
     List<Acknowledgement> all = sent(Acknowledgement.class);
-    return all.get(all.size() - 1);
+    return all.getLast();
   }
 
   private List<String> released() {

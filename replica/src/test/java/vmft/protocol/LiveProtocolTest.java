@@ -822,7 +822,7 @@ class LiveProtocolTest {
 
   private Message lastMessage() {
     List<Message> messages = sent(Message.class);
-    return messages.get(messages.size() - 1);
+    return messages.getLast();
   }
 
   // ---- invariants ------------------------------------------------------------------------------
@@ -856,7 +856,7 @@ class LiveProtocolTest {
     assertThat(released()).containsExactly("bye");
     assertThat(primary.state()).isEqualTo(POWERED_OFF);
     assertThat(lastBatch().releasedEnd()).isEqualTo(new LogPosition(1));
-    assertThat(actions.get(actions.size() - 1)).isInstanceOf(Action.CloseChannel.class);
+    assertThat(actions.getLast()).isInstanceOf(Action.CloseChannel.class);
   }
 
   @Test
@@ -960,7 +960,7 @@ class LiveProtocolTest {
 
   private Batch lastBatch() {
     List<Batch> batches = sent(Batch.class);
-    return batches.get(batches.size() - 1);
+    return batches.getLast();
   }
 
   private List<Term> terms() {

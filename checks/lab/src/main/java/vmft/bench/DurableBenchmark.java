@@ -147,7 +147,7 @@ final class DurableBenchmark {
     try (ClientThreads threads = new ClientThreads()) {
       while (clients.size() < connections) {
         clients.add(threads.keep(new RedisClient(redis, PATIENCE)));
-        clients.get(clients.size() - 1).ask("PING");
+        clients.getLast().ask("PING");
       }
       for (RedisClient client : clients) {
         threads.start(

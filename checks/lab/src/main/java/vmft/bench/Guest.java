@@ -79,7 +79,7 @@ record Guest(
     List<String> line = new ArrayList<>(qemu.command());
     line.addAll(List.of("-nographic", "-name", "guest,debug-threads=on"));
     for (String word : Programs.concat(qemuOptions, options)) {
-      line.add(line.get(line.size() - 1).equals("-append") ? word + qemu.bootArguments() : word);
+      line.add(line.getLast().equals("-append") ? word + qemu.bootArguments() : word);
     }
     return line;
   }

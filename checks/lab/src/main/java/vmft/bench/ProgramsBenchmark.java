@@ -137,7 +137,7 @@ final class ProgramsBenchmark {
     }
     List<String> counted = names.stream().filter(PROGRAMS::contains).toList();
     if (counted.isEmpty()) {
-      return sheet(names.get(names.size() - 1));
+      return sheet(names.getLast());
     }
     Sheet means =
         lineup

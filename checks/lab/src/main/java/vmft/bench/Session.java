@@ -95,7 +95,7 @@ final class Session extends ChildProcess {
 
   /** Waits until a guest has gone through its phases, and lets it power off. */
   Transcript measure(List<Guest.Phase> phases) throws InterruptedException {
-    await(phases.get(phases.size() - 1).to());
+    await(phases.getLast().to());
     awaitExit(EXIT_TIMEOUT);
     return transcript();
   }

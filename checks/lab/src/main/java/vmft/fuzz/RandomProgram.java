@@ -172,7 +172,7 @@ final class RandomProgram {
 
   /** Divides the code into units first, so that jumps can lead to those that follow. */
   private void code() {
-    for (int offset = CODE; offset < CODE_END; offset += units.get(units.size() - 1).length) {
+    for (int offset = CODE; offset < CODE_END; offset += units.getLast().length) {
       int left = (offset & -4096) + 4096 - offset; // no sequence continues in another page
       int length = random.nextInt(40) == 0 ? SEQUENCE : random.nextInt(3) == 0 ? 2 : 4;
       boolean fits = length == SEQUENCE ? length <= left : offset + length <= CODE_END;

@@ -189,7 +189,7 @@ final class Database implements GuestService.Measured {
 
   @Override
   public AnswerTimes.Delays finishWork() throws IOException, InterruptedException {
-    Pgbench last = runs.get(runs.size() - 1);
+    Pgbench last = runs.getLast();
     last.awaitCommits();
     last.stop();
     if (!last.broken().isEmpty()) {

@@ -160,7 +160,7 @@ final class PowerCuts {
     long back = System.nanoTime();
     service.awaitAnswer();
     recoveries.add(Demo.secondsSince(back));
-    return text("answers after %.1f s", recoveries.get(recoveries.size() - 1));
+    return text("answers after %.1f s", recoveries.getLast());
   }
 
   /** Takes the power of all hosts, gives it back, and says in which order. */

@@ -120,7 +120,7 @@ final class OutputChecker {
         stamp.index() == history.size(),
         "no output is lost",
         () -> role + ": expected output " + history.size() + ", found " + stamp.index());
-    long previous = history.isEmpty() ? 0 : history.get(history.size() - 1).stamp().state();
+    long previous = history.isEmpty() ? 0 : history.getLast().stamp().state();
     Violation.unless(
         stamp.previous() == previous,
         "outputs continue the history that clients have seen",

@@ -91,7 +91,7 @@ final class SimStorage {
 
   BlockContent read(int block) {
     List<BlockContent> versions = blocks.get(block).versions;
-    return versions.get(versions.size() - 1);
+    return versions.getLast();
   }
 
   void write(int block, BlockContent content) {

@@ -119,7 +119,7 @@ public record Story(Rule without, List<String> lines, String truth) {
 
     private long latestAnswer() {
       List<Operation> operations = world.history.operations();
-      return operations.get(operations.size() - 1).answer().orElseThrow().value();
+      return operations.getLast().answer().orElseThrow().value();
     }
 
     private void scheduleFault() {
@@ -170,7 +170,7 @@ public record Story(Rule without, List<String> lines, String truth) {
     /** A replica repeats an answer whenever the client asks again; that is told once. */
     private void tell(Object who, String what) {
       String line = "%-9s %s".formatted(who, what);
-      if (lines.isEmpty() || !lines.get(lines.size() - 1).equals(line)) {
+      if (lines.isEmpty() || !lines.getLast().equals(line)) {
         lines.add(line);
       }
     }

@@ -166,7 +166,7 @@ final class SeparateDiskBugs {
     return new BackupDiskBug() {
       private int backups;
 
-      /** The live replica dies as soon as it counts on the second backup. */
+      // The live replica dies as soon as it counts on the second backup.
       @Override
       public Message received(Role to, Message message) {
         if (message instanceof Begin && to == Role.BACKUP && ++backups == 2) {
@@ -269,7 +269,7 @@ final class SeparateDiskBugs {
 
   static PlantedBug backupDiskNeverAnswers() {
     return new BackupDiskBug() {
-      /** Passes on only the first request, without which the machine would not start. */
+      // Passes on only the first request, without which the machine would not start.
       @Override
       void submit(DiskRequest request) {
         if (request.number() < 0) {

@@ -73,7 +73,7 @@ public final class RecordedFolder {
     if (step.equals(failing)) {
       throw new IOException("Input/output error");
     }
-    if (steps.isEmpty() || !steps.get(steps.size() - 1).equals(step)) {
+    if (steps.isEmpty() || !steps.getLast().equals(step)) {
       steps.add(step);
     }
   }

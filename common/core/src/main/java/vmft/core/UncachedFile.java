@@ -1,12 +1,12 @@
 package vmft.core;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Queue;
@@ -33,8 +33,7 @@ public final class UncachedFile implements Closeable {
 
   /**
    * Aligned buffers that no thread uses, at most one for each concurrent read. Only a garbage
-   * collection would free new ones, and a direct read into the heap corrupts the buffer cache of
-   * Java 17.
+   * collection would free new ones.
    */
   private static final Queue<ByteBuffer> BUFFERS = new ConcurrentLinkedQueue<>();
 
@@ -60,7 +59,7 @@ public final class UncachedFile implements Closeable {
   public static UncachedFile open(Path path, Eviction eviction) throws IOException {
     FileChannel direct;
     try {
-      direct = FileChannel.open(path, StandardOpenOption.READ, ExtendedOpenOption.DIRECT);
+      direct = FileChannel.open(path, StandardOpenOption.READ, directOption());
     } catch (IOException | UnsupportedOperationException e) {
       return withoutDirectReads(path, eviction);
     }
@@ -71,6 +70,16 @@ public final class UncachedFile implements Closeable {
     }
     direct.close();
     return withoutDirectReads(path, eviction);
+  }
+
+  /** O_DIRECT. To name it in the source draws a compiler warning that cannot be suppressed. */
+  private static OpenOption directOption() {
+    try {
+      return (OpenOption)
+          Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
+    } catch (ReflectiveOperationException e) {
+      throw new UnsupportedOperationException(e);
+    }
   }
 
   static UncachedFile withoutDirectReads(Path path, Eviction eviction) throws IOException {

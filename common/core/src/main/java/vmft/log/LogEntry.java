@@ -27,8 +27,8 @@ import vmft.core.Checksum;
  *       the entries apart by their flags.
  *   <li>An event: let it wait in {@code InputQueue}, record it in {@code Recorder.takeEvent}, and
  *       apply it in {@code Machine.apply}. {@code Replayer} needs no change.
- *   <li>An answer: add a kind to the engine's {@code Answers}, and pass it on in {@code isAnswer},
- *       {@code Recorder.entryOf}, {@code Replayer.offer} and the engines ({@code CpuEngine}, {@code
+ *   <li>An answer: add a kind to the engine's {@code Answers}, and pass it on in {@code
+ *       Recorder.entryOf}, {@code Replayer.offer} and the engines ({@code CpuEngine}, {@code
  *       AnswerQueue}, {@code LoggedAnswers}, {@code answers.c}).
  *   <li>Show it in {@code TraceDump}, and name it in the help of {@code TraceCommand}. Test the
  *       codec ({@code RandomEntries}), and replay a guest that uses the entry.
@@ -43,13 +43,6 @@ public sealed interface LogEntry {
   /** Size of the variable-length data in this entry. */
   default int payloadBytes() {
     return 0;
-  }
-
-  /**
-   * Whether it is an {@link Answer}, for busy code: Java 17 is slow to test for a second interface.
-   */
-  static boolean isAnswer(LogEntry entry) {
-    return entry instanceof ClockRead || entry instanceof SeedRead;
   }
 
   /**

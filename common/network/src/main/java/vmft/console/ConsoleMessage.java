@@ -85,16 +85,12 @@ public sealed interface ConsoleMessage {
 
   default byte[] encode() {
     ByteBuffer out = ByteBuffer.allocate(MAX_BYTES);
-    if (this instanceof Attach attach) {
-      out.put((byte) 'A').putLong(MAGIC).putLong(attach.from);
-    } else if (this instanceof Input input) {
-      out.put((byte) 'T').putLong(input.position).put(input.bytes);
-    } else if (this instanceof Output output) {
-      out.put((byte) 'O').putLong(output.offset).put(output.bytes);
-    } else if (this instanceof State message) {
-      put(out, 'S', message.state);
-    } else if (this instanceof Answer answer) {
-      put(out, answer.accepted ? 'Y' : 'N', answer.state);
+    switch (this) {
+      case Attach attach -> out.put((byte) 'A').putLong(MAGIC).putLong(attach.from);
+      case Input input -> out.put((byte) 'T').putLong(input.position).put(input.bytes);
+      case Output output -> out.put((byte) 'O').putLong(output.offset).put(output.bytes);
+      case State message -> put(out, 'S', message.state);
+      case Answer answer -> put(out, answer.accepted ? 'Y' : 'N', answer.state);
     }
     byte[] bytes = new byte[out.flip().remaining()];
     out.get(bytes);

@@ -122,6 +122,6 @@ public final class Fragments {
       out.putShort(IP + 10, (short) InternetChecksum.of(header));
       frames.add(frame);
     }
-    return frames;
+    return List.copyOf(frames);
   }
 }

@@ -96,7 +96,7 @@ public final class Routes {
         deliveries.add(new Delivery(host, EthernetFrame.addressTo(IF_OWN, frame.clone())));
       }
     }
-    return deliveries;
+    return List.copyOf(deliveries);
   }
 
   private Optional<Flow> flowOf(byte[] frame) {

@@ -132,7 +132,7 @@ final class Credentials {
                     .generateCertificate(new ByteArrayInputStream(block.getBytes(ISO_8859_1))));
       }
     }
-    return found;
+    return List.copyOf(found);
   }
 
   private PrivateKey key(String pem, X509Certificate owner) throws GeneralSecurityException {

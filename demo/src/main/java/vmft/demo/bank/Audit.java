@@ -73,7 +73,7 @@ public final class Audit {
     }
     checkRetained(image, findings);
     replayJournal(image, added, findings);
-    checkEnd(image, checkpoints.get(checkpoints.size() - 1), findings);
+    checkEnd(image, checkpoints.getLast(), findings);
     return findings;
   }
 
@@ -161,7 +161,7 @@ public final class Audit {
     Ledger(BankImage image) {
       bank = image.bank();
       Checkpoint oldest = image.checkpoints().get(0);
-      Checkpoint last = image.checkpoints().get(image.checkpoints().size() - 1);
+      Checkpoint last = image.checkpoints().getLast();
       if (image.journal().containsKey(0L) || last.block() == 0) {
         balances = new long[BankImage.ACCOUNTS];
         Arrays.fill(balances, image.firstBalance());

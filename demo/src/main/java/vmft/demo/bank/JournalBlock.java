@@ -111,7 +111,7 @@ record JournalBlock(long number, long first, long chain, List<Transfer> transfer
 
   /** The chain after its last transfer. */
   long chainAfter() {
-    return transfers.get(transfers.size() - 1).chain();
+    return transfers.getLast().chain();
   }
 
   boolean follows(JournalBlock other) {

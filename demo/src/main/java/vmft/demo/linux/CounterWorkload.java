@@ -126,7 +126,7 @@ final class CounterWorkload extends Workload {
   @Override
   public String status() {
     List<ShellProbe.Sample> samples = shell.samples();
-    double uptime = samples.get(samples.size() - 1).uptimeMillis() / 1e3;
+    double uptime = samples.getLast().uptimeMillis() / 1e3;
     return text(", up %.0f s", uptime) + (threads.broken().isEmpty() ? "" : ", CONNECTION BROKEN");
   }
 }

@@ -153,7 +153,7 @@ final class LinuxProof {
         after.stream()
             .filter(sample -> sample.process() != process || !sample.kept().equals(kept))
             .findFirst()
-            .orElse(after.get(after.size() - 1));
+            .orElse(after.getLast());
     return new Check(
         last.process() == process && last.kept().equals(kept),
         claim,

@@ -91,7 +91,7 @@ public abstract class FailoverDemo extends Demo {
   private record Runs(boolean verdict, List<Scenario.Result> runs) implements Result {
     @Override
     public List<Machine> picture() {
-      return runs.get(runs.size() - 1).picture();
+      return runs.getLast().picture();
     }
   }
 

@@ -91,7 +91,7 @@ final class RunPicture {
         incident.timeline().stream()
             .map(step -> new Step(step.millis(), step.who() + " " + step.what()))
             .toList();
-    double last = steps.get(steps.size() - 1).at();
+    double last = steps.getLast().at();
     double width = Math.max(0.1, last / MAX_ANSWERS);
     List<Double> near =
         Arrays.stream(answers)

@@ -58,7 +58,7 @@ class GuestAssemblyTest {
   }
 
   private static Segment last(GuestImage image) {
-    return image.segments().get(image.segments().size() - 1);
+    return image.segments().getLast();
   }
 
   @Test

@@ -108,7 +108,7 @@ public final class RepeatedInquiry implements LogChannel.Listener {
       int maxBytes,
       String opener)
       throws IOException {
-    Peer peer = new Peer(replica, tls, Thread.currentThread().getId());
+    Peer peer = new Peer(replica, tls, Thread.currentThread().threadId());
     return ask(peer, new Ask(subject, patience, silence, maxBytes, opener));
   }
 

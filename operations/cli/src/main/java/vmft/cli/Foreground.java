@@ -271,7 +271,7 @@ final class Foreground {
     if (steps.size() < 3) {
       return Optional.empty();
     }
-    long live = steps.get(steps.size() - 1).atMicros();
+    long live = steps.getLast().atMicros();
     return Optional.of(
         "The backup (process %d) took over in %d ms, %d ms after it had last heard from the primary."
             .formatted(

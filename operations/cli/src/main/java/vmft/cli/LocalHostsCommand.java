@@ -133,7 +133,7 @@ final class LocalHostsCommand extends Subcommand {
   /** Repeats the error with which a process in the background has ended. */
   static VmftException failure(int code, Path log) throws IOException {
     List<String> lines = new String(Files.readAllBytes(log), UTF_8).lines().toList();
-    String last = lines.isEmpty() ? "" : lines.get(lines.size() - 1);
+    String last = lines.isEmpty() ? "" : lines.getLast();
     return new VmftException(
         Stream.of(Failure.values())
             .filter(it -> ExitStatus.of(it).code() == code)

@@ -75,6 +75,6 @@ final class TasCommand extends Subcommand {
         id,
         missing == 1 ? "one more replica" : "up to " + missing + " more replicas",
         String.join(", ", others.subList(0, others.size() - 1)),
-        others.get(others.size() - 1));
+        others.getLast());
   }
 }

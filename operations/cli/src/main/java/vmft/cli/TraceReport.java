@@ -60,9 +60,7 @@ final class TraceReport {
     List<Moment> events =
         blocks.isEmpty()
             ? List.of()
-            : List.of(
-                new Moment(
-                    blocks.get(blocks.size() - 1).writtenAtMillis(), "failed", end + " ends"));
+            : List.of(new Moment(blocks.getLast().writtenAtMillis(), "failed", end + " ends"));
     return machine(longer, statistics, sentence, events);
   }
 

@@ -25,6 +25,7 @@ import vmft.tls.Hosts.Host;
 import vmft.tls.TlsSettings;
 
 /** Several hosts with TLS between them, all in this process. */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 final class TestHosts implements AutoCloseable {
   private static final Duration LONG = Duration.ofMinutes(5);
 

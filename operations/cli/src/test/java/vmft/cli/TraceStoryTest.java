@@ -124,7 +124,8 @@ class TraceStoryTest {
 
     List<LogEntry> entries = Recordings.entries(trace);
     LogEntry.ClockRead read =
-        (LogEntry.ClockRead) entries.stream().filter(LogEntry::isAnswer).findFirst().orElseThrow();
+        (LogEntry.ClockRead)
+            entries.stream().filter(LogEntry.Answer.class::isInstance).findFirst().orElseThrow();
     LogEntry fourthTick =
         entries.stream().filter(LogEntry.TimerExpired.class::isInstance).toList().get(3);
     try (TraceReader reader = TraceReader.open(trace)) {

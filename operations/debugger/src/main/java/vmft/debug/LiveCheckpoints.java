@@ -58,7 +58,7 @@ final class LiveCheckpoints {
   }
 
   synchronized MachineCheckpoint last() {
-    return all.get(all.size() - 1);
+    return all.getLast();
   }
 
   /** The last one at this count or before, or else the first one. */
@@ -84,7 +84,7 @@ final class LiveCheckpoints {
   synchronized void cut(long count) {
     while (last().count() > count) {
       bytes -= ownBytes(all.size() - 1);
-      all.remove(all.size() - 1);
+      all.removeLast();
     }
   }
 

@@ -105,7 +105,7 @@ final class PageTable {
   }
 
   private void add(Run next) {
-    Run last = runs.isEmpty() ? null : runs.get(runs.size() - 1);
+    Run last = runs.isEmpty() ? null : runs.getLast();
     if (last != null
         && last.attributes == next.attributes
         && last.virtual + last.bytes == next.virtual

@@ -80,13 +80,13 @@ public record SlicedReplay(Path trace, Starter starts) {
       for (Future<Optional<Replayed>> each : running) {
         Optional<Replayed> next = each.get();
         if (next.isPresent() && !done.isEmpty()) {
-          difference = difference(done.get(done.size() - 1), next.get().start);
+          difference = difference(done.getLast(), next.get().start);
         }
         if (!difference.isEmpty()) {
           break;
         }
         next.ifPresent(slice -> done.add(slice.result));
-        if (!done.isEmpty() && !done.get(done.size() - 1).same()) {
+        if (!done.isEmpty() && !done.getLast().same()) {
           break;
         }
       }
@@ -145,9 +145,9 @@ public record SlicedReplay(Path trace, Starter starts) {
       return counts.size();
     }
     List<TraceBlock> blocks = reader.blocks();
-    long length = counts.get(counts.size() - 1);
+    long length = counts.getLast();
     if (!blocks.isEmpty()) {
-      length = Math.max(length, blocks.get(blocks.size() - 1).firstCount());
+      length = Math.max(length, blocks.getLast().firstCount());
     }
     double ideal = (double) length * slice / slices;
     int start = 0;

@@ -172,7 +172,9 @@ class RandomCommandsTest {
       if (reason.contains("swbreak")) {
         assertThat(breakpoints).as("%s", history).contains(debugger.machine().hart().pc());
         move(back);
-        assertThat(sign * debugger.position().compareTo(start)).as("%s", history).isNotPositive();
+        assertThat(sign * Integer.signum(debugger.position().compareTo(start)))
+            .as("%s", history)
+            .isNotPositive();
         assertThat(debugger.position().equals(start) || !stopsAtStart).as("%s", history).isTrue();
       } else if (reason.contains("watch")) {
         assertThat(move(back)).as("%s", history).contains("watch");

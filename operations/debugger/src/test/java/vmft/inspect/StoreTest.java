@@ -164,7 +164,7 @@ class StoreTest {
   }
 
   private static String last(List<?> names) {
-    return names.get(names.size() - 1).toString();
+    return names.getLast().toString();
   }
 
   /** Returns the digest of the recovered machine. */

@@ -111,7 +111,7 @@ final class DiskWatch {
   }
 
   private HostDisk disk(State state, long roomMiB) {
-    long found = findings.isEmpty() ? 0 : findings.get(findings.size() - 1).millis();
+    long found = findings.isEmpty() ? 0 : findings.getLast().millis();
     return new HostDisk(name, state, roomMiB, found);
   }
 

@@ -286,7 +286,7 @@ public record HostService(
       if (fleet.host(name).flatMap(HostRecord::facts).filter(it -> it.setAside() > 0).isPresent()) {
         reasons.add("it has copies of machines that are set aside");
       }
-      return reasons;
+      return List.copyOf(reasons);
     } catch (IOException e) {
       return List.of(); // the removal itself says what is possible then
     }

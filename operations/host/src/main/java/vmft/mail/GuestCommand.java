@@ -245,7 +245,7 @@ public final class GuestCommand {
       part.put(request, 0, 1 + Long.BYTES).putLong(offset + at - HEADER_BYTES);
       requests.add(part.put(request, at, length).array());
     }
-    return requests;
+    return List.copyOf(requests);
   }
 
   /** What writes a command's input. */

@@ -97,7 +97,7 @@ final class LivePicture {
         from,
         to,
         died / 1e3,
-        (events.get(events.size() - 1).atMicros() - died) / 1e3,
+        (events.getLast().atMicros() - died) / 1e3,
         events.stream()
             .flatMap(
                 it -> it.step().map(what -> new Step((it.atMicros() - died) / 1e3, what)).stream())

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 import vmft.json.Json;
 import vmft.protocol.ReplicaState;
@@ -53,7 +52,7 @@ final class EventTest {
         """;
     assertThat(
             ((ObjectNode) Json.MAPPER.readTree(Json.line(STATUS)))
-                .<JsonNode>without(List.of("roster", "batches", "returnsToJava")))
+                .without(List.of("roster", "batches", "returnsToJava")))
         .isEqualTo(Json.MAPPER.readTree(released));
     assertThat(Json.read(released.replace("{", "{\"ofALaterRelease\":{},"), ReplicaStatus.class))
         .contains(STATUS);

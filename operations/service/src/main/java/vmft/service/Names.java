@@ -17,7 +17,7 @@ public final class Names {
     List<String> steps = new ArrayList<>();
     for (String step : path.split("/", -1)) {
       if (step.equals("..") && !steps.isEmpty()) {
-        steps.remove(steps.size() - 1);
+        steps.removeLast();
       } else if (!step.isEmpty() && !step.equals(".") && !step.equals("..")) {
         steps.add(step);
       }

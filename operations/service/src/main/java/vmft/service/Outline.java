@@ -103,18 +103,15 @@ public final class Outline {
   }
 
   private static String describe(Mount mount) {
-    if (mount instanceof Mount.Volume it) {
-      return "the volume " + it.name() + access(it.readOnly());
-    } else if (mount instanceof Mount.Copy it) {
-      return "a copy of " + it.source();
-    } else if (mount instanceof Mount.Bind it) {
-      return "this host's " + it.source() + access(it.readOnly());
-    } else if (mount instanceof Mount.Text it) {
-      return "a hidden text with owner %s and mode %s".formatted(it.owner(), it.mode());
-    } else if (mount instanceof Mount.Device it) {
-      return "the machine's " + it.path();
-    }
-    return "in memory " + String.join(",", ((Mount.Memory) mount).options());
+    return switch (mount) {
+      case Mount.Volume it -> "the volume " + it.name() + access(it.readOnly());
+      case Mount.Copy it -> "a copy of " + it.source();
+      case Mount.Bind it -> "this host's " + it.source() + access(it.readOnly());
+      case Mount.Text it ->
+          "a hidden text with owner %s and mode %s".formatted(it.owner(), it.mode());
+      case Mount.Device it -> "the machine's " + it.path();
+      case Mount.Memory it -> "in memory " + String.join(",", it.options());
+    };
   }
 
   private static String access(boolean readOnly) {

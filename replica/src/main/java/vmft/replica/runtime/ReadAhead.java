@@ -5,6 +5,7 @@ import java.util.concurrent.BlockingQueue;
 import vmft.replay.MachineSnapshot;
 
 /** Reads and compresses a snapshot on another thread, so that the guest loses no time. */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 final class ReadAhead implements MachineSnapshot {
   /**
    * The most parts that wait. They have about 2 MiB, more than the logging channel takes at once.

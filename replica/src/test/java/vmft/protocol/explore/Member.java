@@ -143,7 +143,7 @@ final class Member {
     do {
       turn();
     } while (carryOut(visible));
-    return visible;
+    return List.copyOf(visible);
   }
 
   private void obey(Command command) {

@@ -27,6 +27,7 @@ import vmft.nbd.wire.TransmissionFlags;
  * that may write, waits for their running requests, and then answers. After the answer nothing from
  * an earlier holder can reach the storage, however late it arrives.
  */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 public final class Export implements Closeable {
   /**
    * Sessions that are shut out stay connected, so that an old primary learns from an error that it

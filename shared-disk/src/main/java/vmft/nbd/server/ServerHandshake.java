@@ -98,18 +98,15 @@ public final class ServerHandshake {
     if (tls && !plainClients && !encrypted && !allowedWithoutTls) {
       return refuse(option, OptionReply.ERR_TLS_REQD, "this server requires TLS; use nbds://");
     }
-    if (option instanceof Option.OpenByName open) {
-      return new Step.Open(option, open.name());
-    } else if (option instanceof Option.Open open) {
-      return open.opens() ? new Step.Open(option, open.name()) : describe(open);
-    } else if (option instanceof Option.MetaContexts query) {
-      return metaContexts(query);
-    } else if (option instanceof Option.Plain plain) {
-      return plain(plain);
-    } else if (option instanceof Option.Invalid invalid) {
-      return refuse(option, OptionReply.ERR_INVALID, invalid.reason());
-    }
-    return refuse(option, OptionReply.ERR_UNSUP, "unknown option " + option.code());
+    return switch (option) {
+      case Option.OpenByName open -> new Step.Open(option, open.name());
+      case Option.Open open -> open.opens() ? new Step.Open(option, open.name()) : describe(open);
+      case Option.MetaContexts query -> metaContexts(query);
+      case Option.Plain plain -> plain(plain);
+      case Option.Invalid invalid -> refuse(option, OptionReply.ERR_INVALID, invalid.reason());
+      case Option.Unknown _ ->
+          refuse(option, OptionReply.ERR_UNSUP, "unknown option " + option.code());
+    };
   }
 
   private Step plain(Option.Plain option) {

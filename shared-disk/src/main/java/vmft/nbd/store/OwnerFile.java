@@ -118,7 +118,7 @@ public final class OwnerFile {
             .mapToObj(
                 slot -> parse(slots.substring(slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES), slot))
             .flatMap(Optional::stream)
-            .max(Comparator.comparing(Entry::change));
+            .max(Comparator.comparingLong(Entry::change));
     if (newest.isEmpty()) {
       throw new IOException(
           "fence file %s is damaged; remove it if no machine uses this disk any more"

@@ -44,17 +44,16 @@ public sealed interface Info {
   record Other(int type) implements Info {}
 
   default void encode(ByteBuffer out) {
-    if (this instanceof Export export) {
-      export.put(out.putShort((short) EXPORT));
-    } else if (this instanceof Name name) {
-      out.putShort((short) NAME).put(Text.encode(name.name()));
-    } else if (this instanceof Description description) {
-      out.putShort((short) DESCRIPTION).put(Text.encodeMessage(description.text()));
-    } else if (this instanceof BlockSize size) {
-      out.putShort((short) BLOCK_SIZE).putInt(size.minimum()).putInt(size.preferred());
-      out.putInt((int) size.maximum());
-    } else if (this instanceof Other other) {
-      out.putShort((short) other.type());
+    switch (this) {
+      case Export export -> export.put(out.putShort((short) EXPORT));
+      case Name name -> out.putShort((short) NAME).put(Text.encode(name.name()));
+      case Description description ->
+          out.putShort((short) DESCRIPTION).put(Text.encodeMessage(description.text()));
+      case BlockSize size -> {
+        out.putShort((short) BLOCK_SIZE).putInt(size.minimum()).putInt(size.preferred());
+        out.putInt((int) size.maximum());
+      }
+      case Other other -> out.putShort((short) other.type());
     }
   }
 

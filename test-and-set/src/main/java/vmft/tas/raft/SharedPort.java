@@ -55,7 +55,7 @@ final class SharedPort implements ServerInterceptor, AutoCloseable {
   private final EventLoopGroup workers =
       new NioEventLoopGroup(
           SERVER_THREADS, ConcurrentUtils.newThreadFactory("test-and-set-server")) {
-        /** A connection has its thread already when gRPC gets it. */
+        // A connection has its thread already when gRPC gets it.
         @Override
         public ChannelFuture register(Channel connection) {
           return connection.newSucceededFuture();

@@ -145,7 +145,7 @@ final class Variants implements AutoCloseable {
    */
   private static Optional<String> locate(Variant variant, List<Episode> episodes, long seed) {
     long equal = 0;
-    long different = episodes.get(episodes.size() - 1).instructions + 1;
+    long different = episodes.getLast().instructions + 1;
     String difference = "";
     long end = 0;
     while (different - equal > 1) {

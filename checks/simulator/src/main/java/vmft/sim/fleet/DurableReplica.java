@@ -59,6 +59,7 @@ import vmft.store.StoreException;
  * A replica of a durable machine. Protocol, store and recovery are the real ones; this class stands
  * for their threads.
  */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 final class DurableReplica extends SimReplica {
   /**
    * The release that simulated replicas report. It is not the build's, whose length would move the

@@ -33,6 +33,7 @@ import vmft.store.StoreEnd;
 import vmft.store.StoreException;
 
 /** The files that a simulated host keeps of one machine. */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 final class Folder implements MachineFiles {
   static final String LOCKED = "only the holder of the lock changes a replica's files";
 

@@ -18,6 +18,7 @@ import vmft.sim.Violation;
 import vmft.sim.Waiver;
 
 /** Checks the promises about the whole fleet: ports, PROTECTED, and the return of protection. */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 final class Inspector {
   static final String PORTS = "no client reaches another machine";
   static final String PROMISE = "PROTECTED is true";

@@ -27,6 +27,7 @@ import vmft.tas.TestAndSet.Verdict;
  * counter of acknowledged writes, in memory and on its disk. It stands for machines without a
  * store, whose real replicas run in {@link vmft.sim.Simulation}.
  */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 final class ModelReplica extends SimReplica {
   static final Duration RENEWAL = Duration.ofSeconds(5);
 

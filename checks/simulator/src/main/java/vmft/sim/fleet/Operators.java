@@ -245,7 +245,7 @@ final class Operators {
       return;
     }
     command.accept(node);
-    Task typed = node.tasks.get(node.tasks.size() - 1);
+    Task typed = node.tasks.getLast();
     if (random.chance(15)) {
       world.queue.after(random.between(0, SECOND), typed::kill);
     } else if (random.chance(10)) {

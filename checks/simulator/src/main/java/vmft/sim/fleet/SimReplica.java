@@ -38,6 +38,7 @@ import vmft.sim.fleet.Folder.Saved;
 import vmft.tas.TestAndSet.Verdict;
 
 /** A simulated replica, as its controllers and the checkers see it. */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   final ReplicaProcess process;
   final ReplicaLifecycle lifecycle;

@@ -25,6 +25,7 @@ import vmft.sim.fleet.Folder.Ledger;
  * What has really happened to one machine, and the checks of its data. It watches processes and
  * files, and sees each claim at the moment when it wins. It calls no decision of vmft.
  */
+@SuppressWarnings("ReferenceEquality") // identity is meant
 final class Truth {
   static final String OLD_COPY = "no start from an old copy";
   static final String OVERWRITTEN = "no data is given up unless the operator names it";
@@ -105,30 +106,31 @@ final class Truth {
   void onTerm(Task writer, Holder claim) {
     // Another command's boot may have come between the two writes of recover.
     chosen |= writer instanceof CommandProcess typed && typed.recovers;
-    if (claim instanceof Holder.Boot) {
-      if (writer instanceof CommandProcess command) {
-        onBootAsked(command, !claim.copies().isEmpty());
-      } else {
-        checkEndOfRun(writer.node, false);
-        hold(null);
+    switch (claim) {
+      case Holder.Boot _ -> {
+        if (writer instanceof CommandProcess command) {
+          onBootAsked(command, !claim.copies().isEmpty());
+        } else {
+          checkEndOfRun(writer.node, false);
+          hold(null);
+        }
       }
-    } else if (claim instanceof Holder.Saved) {
-      saveRecorded = true;
-    } else if (claim instanceof Holder.Running running) {
-      SimReplica replica = replicas.get(claim.replica());
-      if (replica.term == 0) {
-        starts++;
-        onStart(replica, running.booted());
-      } else {
-        onTakeover(replica);
-        // At a new arbiter, a replaced primary may name a backup that has gone on without it.
-        heir =
-            Optional.ofNullable(replicas.get(running.heir()))
-                .filter(it -> it.term <= replica.term)
-                .orElse(null);
+      case Holder.Saved _ -> saveRecorded = true;
+      case Holder.Running running -> {
+        SimReplica replica = replicas.get(claim.replica());
+        if (replica.term == 0) {
+          starts++;
+          onStart(replica, running.booted());
+        } else {
+          onTakeover(replica);
+          // At a new arbiter, a replaced primary may name a backup that has gone on without it.
+          heir =
+              Optional.ofNullable(replicas.get(running.heir()))
+                  .filter(it -> it.term <= replica.term)
+                  .orElse(null);
+        }
       }
-    } else {
-      hold(null);
+      case Holder.Off _ -> hold(null);
     }
   }
 

@@ -427,7 +427,7 @@ class FleetSimulationTest {
         return planted == null ? step : planted;
       }
 
-      /** The checkers must find the bug without the help of these assertions. */
+      // The checkers must find the bug without the help of these assertions.
       @Override
       public void check(Transition transition, MachineRecord from, Holder to, Reliance reliance) {}
     };

@@ -274,7 +274,7 @@ class SwitchTest {
     try (Socket socket = speaking(server)) {
       assertThat(endOf(socket)).isTrue();
     }
-    opened.remove(opened.size() - 1).close();
+    opened.removeLast().close();
     await(() -> server.ports().size() == SwitchServer.MAX_PORTS - 1);
     attach(server);
   }

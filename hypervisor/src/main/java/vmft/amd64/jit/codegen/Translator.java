@@ -246,7 +246,7 @@ final class Translator {
         write(i);
       }
     }
-    if (endsBlock(ops.get(ops.size() - 1))) {
+    if (endsBlock(ops.getLast())) {
       return false;
     }
     if (block.x.position() == first) {

@@ -397,7 +397,7 @@ public final class CodeCache implements Mmu.CodeWatch {
         && !crosses(at)
         && !observer.interprets(at)) {
       found.add(decode(word(at)));
-      at += found.get(found.size() - 1).length();
+      at += found.getLast().length();
     }
     return found;
   }

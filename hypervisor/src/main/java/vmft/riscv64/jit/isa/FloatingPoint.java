@@ -56,7 +56,7 @@ public final class FloatingPoint {
         case ADD -> big(x).add(big(y)).compareTo(m);
         case SUBTRACT -> big(x).subtract(big(y)).compareTo(m);
         case MULTIPLY -> big(x).multiply(big(y)).compareTo(m);
-        case DIVIDE -> big(x).compareTo(m.multiply(big(y))) * sign(y);
+        case DIVIDE -> Integer.signum(big(x).compareTo(m.multiply(big(y)))) * sign(y);
         case SQUARE_ROOT -> big(x).compareTo(m.multiply(m));
         case FUSED -> big(x).multiply(big(y)).add(big(z)).compareTo(m);
         case CONVERT -> big(x).compareTo(m);

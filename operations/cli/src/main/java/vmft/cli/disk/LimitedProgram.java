@@ -67,6 +67,6 @@ record LimitedProgram(int exitCode, List<String> lines) {
   }
 
   String lastLine() {
-    return lines.isEmpty() ? "it has ended with " + exitCode : lines.get(lines.size() - 1).strip();
+    return lines.isEmpty() ? "it has ended with " + exitCode : lines.getLast().strip();
   }
 }

@@ -50,7 +50,7 @@ final class QemuValue {
   /** Takes a property and returns its last value; null if there is none. */
   String take(String name) {
     List<String> values = takeAll(name);
-    return values.isEmpty() ? null : values.get(values.size() - 1);
+    return values.isEmpty() ? null : values.getLast();
   }
 
   /** Takes a property that the option needs. */

@@ -59,7 +59,7 @@ class HostControllerTest {
 
   private Promise<Fleet> newRead() {
     reads.add(new Promise<>());
-    return reads.get(reads.size() - 1);
+    return reads.getLast();
   }
 
   private void answer(int read) {

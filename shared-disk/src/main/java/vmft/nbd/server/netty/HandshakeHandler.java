@@ -52,21 +52,22 @@ final class HandshakeHandler extends ByteToMessageDecoder {
   }
 
   private void take(ChannelHandlerContext context, Step step, ByteBuf in) throws ProtocolException {
-    if (step instanceof Step.Reply reply) {
-      reply(context, reply.bytes());
-    } else if (step instanceof Step.Close close) {
-      busy = true;
-      context
-          .writeAndFlush(Unpooled.wrappedBuffer(close.bytes()))
-          .addListener(ChannelFutureListener.CLOSE);
-    } else if (step instanceof Step.StartTls start) {
-      startTls(context, start, in);
-    } else if (step instanceof Step.Open open) {
-      busy = true;
-      if (server.admit(context.channel())) {
-        open(context, open);
-      } else {
-        context.close();
+    switch (step) {
+      case Step.Reply reply -> reply(context, reply.bytes());
+      case Step.Close close -> {
+        busy = true;
+        context
+            .writeAndFlush(Unpooled.wrappedBuffer(close.bytes()))
+            .addListener(ChannelFutureListener.CLOSE);
+      }
+      case Step.StartTls start -> startTls(context, start, in);
+      case Step.Open open -> {
+        busy = true;
+        if (server.admit(context.channel())) {
+          open(context, open);
+        } else {
+          context.close();
+        }
       }
     }
   }
