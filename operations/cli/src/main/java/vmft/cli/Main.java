@@ -83,6 +83,7 @@ public final class Main implements Callable<Integer> {
   }
 
   static {
+    JavaCommand.avoidSpawnHelper(); // first: the JDK chooses when the environment is first read
     System.setProperty("vmft", Program.NAME); // picocli puts it where a help text says ${vmft}
   }
 
@@ -102,7 +103,6 @@ public final class Main implements Callable<Integer> {
     System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
     System.getProperties().putIfAbsent("slf4j.provider", StderrLog.class.getName());
     System.getProperties().putIfAbsent("slf4j.internal.verbosity", "WARN");
-    JavaCommand.avoidSpawnHelper();
     if (args.length == 1 && (args[0].equals("--version") || args[0].equals("-V"))) {
       System.out.println(String.join("\n", new VersionText().getVersion()));
       return;
