@@ -88,7 +88,7 @@ final class TlsHandshakeHandler extends ChannelDuplexHandler {
   private static boolean hasGivenUp(Throwable cause) {
     // The JDK tells these apart only by text. A client that has no keys yet takes its leave
     // unencrypted, which is too short for a server that has them.
-    String message = String.valueOf(cause.getMessage());
+    String message = messageOf(cause);
     return cause instanceof IOException && !(cause instanceof SSLException)
         || cause instanceof SslHandshakeTimeoutException
         || message.startsWith("Insufficient buffer remaining for AEAD")
@@ -96,9 +96,16 @@ final class TlsHandshakeHandler extends ChannelDuplexHandler {
         || message.contains("user_canceled");
   }
 
+  /** The message without the name of the alert, which the JDK puts before it in brackets. */
+  private static String messageOf(Throwable cause) {
+    return cause.getMessage() == null
+        ? cause.toString()
+        : cause.getMessage().replaceFirst("^\\([a-z_]+\\) ", "");
+  }
+
   /** One line about the other end. */
   private String explain(Throwable cause) {
-    String message = cause.getMessage() == null ? cause.toString() : cause.getMessage();
+    String message = messageOf(cause);
     if (cause instanceof NotSslRecordException) {
       return "it does not use TLS; start it with certificates";
     }
