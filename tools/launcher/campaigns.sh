@@ -105,7 +105,7 @@ test_of_campaign() (
 run_junit() (
   local class=${1#*/src/test/java/} common
   class=${class%.java}
-  common=$(sed -n 's|.*<test.jvm.options>\(.*\)<.*|\1|p' pom.xml)
+  common=$(sed -n 's|.*<[a-z]*.jvm.options>\(.*\)<.*|\1|p' pom.xml)
   cd "${1%%/src/test/*}" || exit
   export VMFT_NATIVE=$VMFT_HOME/hypervisor/target/native VMFT_GUESTS=$GUESTS XDG_DATA_HOME=$PWD/target/data
   # shellcheck disable=SC2086  # options are words
