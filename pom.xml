@@ -43,7 +43,7 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 
-    <!-- Libraries: their latest release. -->
+    <!-- Libraries: the latest release that Maven Central has whole. Ratis 3.3.1 lacks ratis-metrics-default. -->
     <netty.version>4.2.22.Final</netty.version>
     <protobuf.version>4.37.1</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
@@ -398,6 +398,7 @@
                 </requireJavaVersion>
                 <requireMavenVersion>
                   <version>3.10</version>
+                  <message>vmft needs Maven 3.10 or later, found ${maven.version}; install it from https://maven.apache.org</message>
                 </requireMavenVersion>
               </rules>
             </configuration>

@@ -117,13 +117,16 @@ has() {
   esac
 }
 
-# Reads the version from the name of a jar, which saves starting a JVM. If mvn has none beside it, the build checks the version.
+# Whether mvn is on the PATH, and not known to be too old. The name of a jar tells its version, which saves starting a JVM.
+# Debian's name does not. The build checks a Maven that has no jar beside it.
 has_maven() {
-  local program jar
+  local program jar version
   program=$(command -v mvn) || return
   program=$(readlink -f "$program")
   for jar in "${program%/bin/mvn}"/lib/maven-core-*.jar; do
-    [[ ! $jar =~ /maven-core-3\.[0-9x]\.[^/]*$ ]] || return
+    version=${jar##*/maven-core-}
+    [[ $version != 3.x.jar ]] || version=$(first_line mvn -B --version)
+    [[ ! ${version#Apache Maven } =~ ^3\.[0-9]\. ]] || return
   done
 }
 

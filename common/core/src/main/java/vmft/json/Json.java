@@ -90,7 +90,7 @@ public final class Json {
     return MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(value);
   }
 
-  /** Reads what another program has written. Jackson's own exceptions are unchecked. */
+  /** Reads a value. Unlike {@link #MAPPER}, it throws a checked exception for bad input. */
   public static <T> T parse(byte[] text, Class<T> type) throws IOException {
     try {
       return MAPPER.readValue(text, type);

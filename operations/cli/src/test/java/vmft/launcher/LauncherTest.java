@@ -353,6 +353,15 @@ class LauncherTest {
   }
 
   @Test
+  void asksDebiansMavenForItsVersion() throws Exception {
+    Files.createFile(Files.createDirectory(folder.resolve("lib")).resolve("maven-core-3.x.jar"));
+    assertThat(machine.tool("mvn", "echo Apache Maven 3.8.7").vmft("doctor").out())
+        .containsPattern("missing +maven");
+    assertThat(machine.tool("mvn", "echo Apache Maven 3.10.3").vmft("doctor").out())
+        .containsPattern("ok +maven");
+  }
+
+  @Test
   void passesOverAnOldJdk() throws Exception {
     Result result = machine.withAllTools("21.0.2").vmft("doctor");
     assertThat(result.out()).contains("jdk").doesNotContain("21.0.2");
