@@ -31,6 +31,9 @@ final class GuideRun {
    */
   boolean measures;
 
+  /** Whether replicas run for long enough to repay Java's optimising compiler. */
+  boolean runsLong;
+
   GuideRun(Path folder) {
     this.folder = folder;
   }
@@ -70,6 +73,8 @@ final class GuideRun {
             .map(word -> "'" + word + "'")
             .collect(Collectors.joining(" "));
     String plain = "env -u VMFT_JAVA_OPTS -u VMFT_EXTRA_JAVA_OPTS -u VMFT_CLASSPATH '" + VMFT + "'";
+    String optimising =
+        "env ${VMFT_JAVA_OPTS:+\"VMFT_JAVA_OPTS=$VMFT_JAVA_OPTS -XX:TieredStopAtLevel=4\"} ";
     Path file =
         Files.writeString(
             folder.resolve("vmft"),
@@ -78,7 +83,7 @@ final class GuideRun {
             [ "$1" != image ] || exec '%s' "$@"
             exec %s "$@"
             """
-                .formatted(VMFT, measures ? plain : command));
+                .formatted(VMFT, measures ? plain : runsLong ? optimising + command : command));
     return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 }

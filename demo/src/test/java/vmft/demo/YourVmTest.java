@@ -27,6 +27,7 @@ class YourVmTest {
     LabTest.requireLab(folder.resolve("probe"));
     guide = new GuideRun(folder);
     guide.patienceSeconds = 600; // two replicas boot all of Debian, beside another test
+    guide.runsLong = true;
   }
 
   @Test
