@@ -26,7 +26,8 @@ enum Release {
   V8AE2B1E2("0", "8ae2b1e2", "torture: round 2200 steady ef7000692a46d2cf"),
   D59513D0("1.0.0", "d59513d0", "torture: round 4400 steady 6312c98cf16b14ea"),
   V9120E5E7("1.1.0", "9120e5e7", "torture: round 2200 steady ef7000692a46d2cf"),
-  V06E0D366("1.2.0", "06e0d366", "torture: round 4400 steady 6312c98cf16b14ea");
+  V06E0D366("1.2.0", "06e0d366", "torture: round 4400 steady 6312c98cf16b14ea"),
+  V1_3_0("1.3.0", "1.3.0", "torture: round 4400 steady 6312c98cf16b14ea");
 
   /** The release that CI upgrades from. {@link ReleaseTest} insists that it is the newest one. */
   static final Release LAST = values()[values().length - 1];
