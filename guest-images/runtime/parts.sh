@@ -71,7 +71,7 @@ add_runtime_files() {
   local log
   log=$(image_cache)/tree.log
   install -m 755 "$RUNTIME"/{prepare,request,copy,power-off,update,receive} "$1/usr/lib/vmft/"
-  install -m 644 "$RUNTIME"/{boot,container,data,follow,names,names.nft,routing,sysctls,versions} "$1/usr/lib/vmft/"
+  install -m 644 "$RUNTIME"/{boot,changes,container,data,follow,names,names.nft,routing,sysctls,versions} "$1/usr/lib/vmft/"
   run_logged "$log" build_programs "$RUNTIME/programs" "$1/usr/lib/vmft" || fail_for_step "build the supervisor" "$log"
   rm -r "$1/usr/lib/vmft/services"
   find "$1/usr/share/vmft" -mindepth 1 ! -name follow-clock -delete

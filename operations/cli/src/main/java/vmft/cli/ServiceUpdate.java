@@ -188,6 +188,7 @@ final class ServiceUpdate {
     }
     requireRoom(services, bytes);
     if (up.upOptions().isDry()) {
+      requireSafeOrder(draft, version, services);
       up.command().println("%s would not boot: %s.".formatted(name, changes));
       return Result.SHOWN;
     } else if (isSame) {
@@ -197,10 +198,12 @@ final class ServiceUpdate {
       return Result.UNCHANGED;
     }
     sendRuntime(builder, draft, services, bytes);
+    requireSafeOrder(draft, version, services);
     up.notes()
         .accept("Updating %s with %,d kB of new files: %s.".formatted(name, bytes / 1000, changes));
     byte[] tar = version.tar();
     withGuest(() -> {
+      services.guest().guardFiles(services.state(), false).forEach(up.notes());
       services.guest().expect(version.parts());
       for (Map.Entry<String, Path> part : missing.entrySet()) {
         services.guest().sendPart(part.getKey(), part.getValue());
@@ -208,6 +211,23 @@ final class ServiceUpdate {
       services.begin(Optional.of(tar), next);
     });
     return Result.UPDATED;
+  }
+
+  /** The runtime of release 1.3 copies a container's files while that container writes them. */
+  private void requireSafeOrder(Draft draft, Version version, RunningServices services) {
+    Map<String, String> containers = services.state().containers();
+    for (Service service : draft.application().services()) {
+      String next = version.digestOf(service.name());
+      if (!services.state().keepsChanges()
+          && service.lifecycle().startsFirst()
+          && !containers.getOrDefault(service.name(), next).equals(next)) {
+        throw new VmftException(
+            Failure.FAILED,
+            Program.named(
+                    "%s keeps its services: its runtime is of release 1.3, and can lose files with the order start-first. Use stop-first, or boot a new runtime: ./vmft up with all options and --refresh, then ./vmft stop %1$s --power-off && ./vmft start %1$s")
+                .formatted(name));
+      }
+    }
   }
 
   /**

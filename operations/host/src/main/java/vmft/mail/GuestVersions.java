@@ -24,6 +24,33 @@ public record GuestVersions(GuestCommand.Route route) {
   private static final int MAX_ANSWER_BYTES = 1 << 20;
   private static final GuestCommand.Input NO_INPUT = out -> {};
 
+  /**
+   * Moves the files of earlier containers out of the folder that the runtime of release 1.3 empties
+   * for each new container.
+   */
+  private static final String SHELTER_FILES =
+      """
+      for link in /volume/changes/*/.current; do
+        folder=${link%/*}
+        case $folder in *+*) continue ;; esac
+        for earlier in "$folder"/*/; do
+          [ -d "$earlier" ] && [ "$earlier" != "$folder/$(readlink "$link")/" ] || continue
+          mv "$earlier" "$(mktemp -u "$folder+aside.XXXXXX")" || exit
+        done
+      done
+      sync\
+      """;
+
+  /** Lets the services of the previous version stop first, and prints a line if that is new. */
+  private static final String STOP_FIRST =
+      """
+      . /services/.runtime && . /usr/lib/vmft/versions && read_state && [ -n "$previous" ] || exit 0
+      locate_version "$previous"
+      grep -q "^starts_first='true'" "$files"/*/settings || exit 0
+      sed -i -E "s/^(starts_first='?)true/\\1false/" "$files"/*/plan "$files"/*/settings &&
+        echo "The old containers stop first, because a runtime of release 1.3 can lose files otherwise."
+      """;
+
   /** What a guest has. Its lines are {@code KEY VALUE}. */
   public record State(List<String> lines) {
     private Stream<String> all(String key) {
@@ -91,6 +118,11 @@ public record GuestVersions(GuestCommand.Route route) {
       return pairs(all("runs").filter(it -> it.matches("[\\w.-]+ \\w+")), " ");
     }
 
+    /** False for the runtime of release 1.3, whose updates can lose what services have written. */
+    public boolean keepsChanges() {
+      return lines.contains("keeps changes");
+    }
+
     public Optional<String> recipe() {
       return all("recipe").findFirst();
     }
@@ -116,6 +148,19 @@ public record GuestVersions(GuestCommand.Route route) {
 
   public State describe() throws IOException, InterruptedException {
     return new State(ask(NO_INPUT, "describe"));
+  }
+
+  /**
+   * Keeps a runtime of release 1.3 from losing files in the next update. Returns its remarks.
+   *
+   * @param isRollback otherwise the caller must refuse the order start-first
+   */
+  public List<String> guardFiles(State state, boolean isRollback)
+      throws IOException, InterruptedException {
+    String script = isRollback ? SHELTER_FILES + "\n" + STOP_FIRST : SHELTER_FILES;
+    return state.keepsChanges()
+        ? List.of()
+        : printable(run(NO_INPUT, List.of("machine", "sh", "-c", script)));
   }
 
   /** Keeps the guest from deleting these parts before their version arrives. */
@@ -167,6 +212,11 @@ public record GuestVersions(GuestCommand.Route route) {
       throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(List.of("machine", PROGRAM));
     words.addAll(List.of(arguments));
+    return run(input, words);
+  }
+
+  private List<String> run(GuestCommand.Input input, List<String> words)
+      throws IOException, InterruptedException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     GuestCommand.run(route, words, input, GuestCommand.limited(out, MAX_ANSWER_BYTES));
     return out.toString(UTF_8).lines().toList();

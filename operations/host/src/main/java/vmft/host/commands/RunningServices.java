@@ -256,6 +256,7 @@ public record RunningServices(
 
   /** Returns to the previous version, with its ports. False if the guest has none. */
   public boolean rollBack() throws IOException, InterruptedException {
+    guest().guardFiles(state, true).forEach(progress);
     if (state.previous().isEmpty()) {
       return false;
     }
