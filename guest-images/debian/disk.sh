@@ -23,6 +23,7 @@ make_disk() {
     ! has_own_kernel || DISK_PACKAGES+=("${BOOT_PACKAGES[@]}")
     fetch_image_packages "${DISK_PACKAGES[@]}" "${IMAGE_PACKAGES[@]}"
     unpack_disk "$work"
+    chmod 700 "$work/unpacked" # it has the files of --copy
     mv "$work/unpacked" "$stage"
   fi
   PLAN=$work/plan

@@ -20,6 +20,7 @@ pack_image() {
   (cd "$guest" && sha256sum Image initramfs.cpio guest.properties >SHA256SUMS)
   [[ $IMAGE_KIND != runtime ]] || (cd "$guest" && sha256sum runtime.tar first-modules/* >>SHA256SUMS)
   chmod -R u=rwX,go=rX "$guest"
+  [[ $IMAGE_KIND != debian ]] || chmod 600 "$guest/disk.img" # the guest keeps its data there
 }
 
 # pack_tree TREE INITRAMFS: sets FILES_MIB and LEAST_MEMORY. While the guest boots, memory holds the initramfs and its unpacked copy.

@@ -34,6 +34,9 @@ run_java() {
     host) own=$HOST_OPTIONS ;;
     up) [[ " $* " != *" --detach "* || " $* " == *" -- "*"--detach "* ]] || own="$LATE_C2 -Xmn32m" ;;
   esac
+  # Logs, crash reports and the files of child processes may have a guest's data. Demos and checks work in a private folder,
+  # and write files there for a guest's users.
+  [[ ${1-} =~ ^(demo|soak|bench)$ ]] || umask 077
   # shellcheck disable=SC2086  # options are words
   exec "$JAVA_HOME/bin/java" $own $VMFT_JAVA_OPTS -cp "$VMFT_CLASSPATH" vmft.cli.Main "$@"
 }

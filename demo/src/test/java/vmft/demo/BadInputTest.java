@@ -88,7 +88,7 @@ class BadInputTest {
     Files.write(disk, new byte[65_532], StandardOpenOption.APPEND);
     String run = folder.resolve("run").toString();
     try (UserCommand command =
-        UserCommand.start(folder, "protect", "hello", "--disk", disk.toString(), "--dir", run)) {
+        UserCommand.start(folder, "protect", "hello", "--disk", disk + ",mode=cow", "--dir", run)) {
       assertThat(command.await()).as(command.err()).isEqualTo(2);
     }
   }

@@ -49,12 +49,21 @@ public interface MachineBuilder {
 
   /**
    * Adds a virtio disk. The file never changes: the guest's writes stay in memory and go into
-   * snapshots. The same applies to the disk of a guest's folder.
+   * snapshots. The same applies to the disk of a guest's folder. Both need {@link
+   * #discardDiskWrites}.
    *
    * @param image a raw image
    * @return this builder
    */
   MachineBuilder disk(Path image);
+
+  /**
+   * Accepts that what the guest writes to its disk ends with the machine, unless a snapshot has it.
+   * Without this call, {@link #start} refuses a machine with a disk.
+   *
+   * @return this builder
+   */
+  MachineBuilder discardDiskWrites();
 
   /**
    * Limits the memory for what the guest writes to its disk. Further writes fail in the guest.

@@ -27,6 +27,7 @@ public final class Builder extends Setup<MachineBuilder> implements MachineBuild
 
   private final MachineConfig.Cpu cpu;
   private int harts = 1;
+  private boolean discardsDiskWrites;
 
   // Each is null unless the program has set it.
   private String bootArguments;
@@ -71,6 +72,12 @@ public final class Builder extends Setup<MachineBuilder> implements MachineBuild
   }
 
   @Override
+  public MachineBuilder discardDiskWrites() {
+    discardsDiskWrites = true;
+    return this;
+  }
+
+  @Override
   public MachineBuilder diskLimitMiB(int size) {
     diskLimitMiB = size;
     return this;
@@ -84,6 +91,11 @@ public final class Builder extends Setup<MachineBuilder> implements MachineBuild
 
   private VirtualMachine start(GuestFolder folder) {
     GuestFiles files = folder.files();
+    if (files.disk() != null && !discardsDiskWrites) {
+      throw Failures.badInput(
+          "disk %s: the library never changes an image. Call discardDiskWrites() to drop the guest's writes at the end; the command vmft keeps them with --disk FILE,mode=rw",
+          files.disk());
+    }
     DiskFile opened = files.disk() == null ? null : Guests.openDisk(files.disk());
     try {
       MachineConfig config = config(folder, opened);

@@ -207,7 +207,7 @@ public final class TraceCheckpoints {
     private final DataOutputStream out;
 
     public Writer(Path trace, TraceHeader header) throws IOException {
-      file = DurableFile.start(beside(trace), DurableFile.PRIVATE);
+      file = DurableFile.start(beside(trace));
       out =
           new DataOutputStream(
               new BufferedOutputStream(Channels.newOutputStream(file), BUFFER_BYTES));

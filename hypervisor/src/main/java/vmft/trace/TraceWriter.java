@@ -91,7 +91,7 @@ public final class TraceWriter implements MarkSink, AutoCloseable {
   public static TraceWriter create(Path path, TraceHeader header, Consumer<String> onFailure)
       throws TraceException {
     try {
-      WritableByteChannel file = DurableFile.start(path, DurableFile.PRIVATE);
+      WritableByteChannel file = DurableFile.start(path);
       try {
         return create(file, header, failure -> onFailure.accept("trace " + path + ": " + failure));
       } catch (IOException e) {

@@ -29,7 +29,8 @@ class MachineLoaderTest {
     Path saved = folder.resolve("saved");
     Path trace = folder.resolve("trace");
     Duration step = Duration.ofMillis(30);
-    try (VirtualMachine vm = guest(name).memoryMiB(64).disk(disk).seed(7).start()) {
+    try (VirtualMachine vm =
+        guest(name).memoryMiB(64).disk(disk).discardDiskWrites().seed(7).start()) {
       vm.runFor(Duration.ofMillis(1));
       vm.snapshot(saved);
       try (VirtualMachine copy = VirtualMachine.from(saved).seed(7).restore()) {

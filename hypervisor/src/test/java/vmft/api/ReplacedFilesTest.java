@@ -28,7 +28,8 @@ class ReplacedFilesTest {
     Path disk = Files.write(folder.resolve("disk"), new byte[4096]);
     Path link = Files.createSymbolicLink(folder.resolve("link"), kernel);
     Path notes = Files.writeString(folder.resolve("trace.checkpoints"), "notes");
-    try (VirtualMachine vm = VirtualMachine.of(kernel).memoryMiB(8).disk(disk).start()) {
+    try (VirtualMachine vm =
+        VirtualMachine.of(kernel).memoryMiB(8).disk(disk).discardDiskWrites().start()) {
       for (Path file : List.of(kernel, disk, link, notes)) {
         String why = file.equals(notes) ? "it exists" : "a file of the guest";
         assertFails(Reason.BAD_INPUT, () -> vm.record(file)).hasMessageContaining(why);

@@ -234,7 +234,10 @@ class VirtualMachineTest {
     assertFails(Reason.BAD_INPUT, guest("hello").harts(9)::start).hasMessageContaining("1 to 8");
     assertFails(Reason.BAD_INPUT, guest("hello").seed(1).realTime()::start);
     assertFails(Reason.BAD_INPUT, guest("hello").diskLimitMiB(1)::start);
-    assertFails(Reason.BAD_INPUT, guest("hello").disk(folder)::start).hasMessageContaining("disk");
+    assertFails(Reason.BAD_INPUT, guest("hello").disk(folder)::start)
+        .hasMessageContaining("discardDiskWrites()");
+    assertFails(Reason.BAD_INPUT, guest("hello").disk(folder).discardDiskWrites()::start)
+        .hasMessageContaining("disk");
     assertFails(Reason.BAD_INPUT, VirtualMachine.of(folder)::start)
         .hasMessageContaining("guest.properties");
   }

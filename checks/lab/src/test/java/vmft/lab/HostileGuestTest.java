@@ -31,7 +31,7 @@ class HostileGuestTest {
             "--runs",
             "1",
             "--disk",
-            disk.toString(),
+            disk + ",mode=cow",
             "--console-device",
             "virtio");
     assertThat(out.toString()).contains("Identical: ");

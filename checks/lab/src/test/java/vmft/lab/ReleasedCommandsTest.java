@@ -92,7 +92,7 @@ class ReleasedCommandsTest {
           "remove db --discard",
           "rollback blog",
           "replay cache --gdb 1234 --at -5m",
-          "run linux --disk data.img --interactive",
+          "run linux --disk data.img,mode=cow --interactive",
           "run --kernel Image --initrd initramfs.cpio.gz --memory 256 --append root=/dev/vda",
           "run -kernel Image -m 256 -append root=/dev/vda --console-device virtio",
           "simulate --seed 5 --verbose",

@@ -20,13 +20,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Writes files that are needed after a power failure. A file is durable once its content and its
  * name, which belongs to the folder, have been forced to the disk.
+ *
+ * <p>Many files have a guest's data or a key. So each file and folder that this class creates is
+ * private from the start, whatever the umask is.
  *
  * <p>Forcing can take seconds, so do not call this class on a thread that clients wait for.
  */
@@ -70,14 +75,18 @@ public final class DurableFile {
    * power failure. The new one is durable when this method returns. If writing fails, the old file
    * stays and nothing else is left. Of several writers at once, the last to finish wins.
    *
-   * @param attributes such as {@link #PRIVATE}
+   * @param attributes such as {@link #FROZEN}; the default is {@link #PRIVATE}
    * @return the size in bytes
    */
   public static long replace(Path file, Content content, FileAttribute<?>... attributes)
       throws IOException {
     String writer = Long.toHexString(ThreadLocalRandom.current().nextLong());
     Path unfinished = file.resolveSibling(file.getFileName() + "." + writer + UNFINISHED);
-    FileChannel out = FileChannel.open(unfinished, Set.of(CREATE_NEW, WRITE), attributes);
+    FileChannel out =
+        FileChannel.open(
+            unfinished,
+            Set.of(CREATE_NEW, WRITE),
+            attributes.length == 0 ? new FileAttribute<?>[] {PRIVATE} : attributes);
     long bytes;
     try {
       try (out) {
@@ -105,16 +114,30 @@ public final class DurableFile {
   /**
    * Starts a file that others may read while it grows, and empties an existing one. This method
    * forces nothing.
-   *
-   * @param attributes apply only if the file is new
    */
-  public static Growing start(Path file, FileAttribute<?>... attributes) throws IOException {
-    return new Growing(
-        file, FileChannel.open(file, Set.of(CREATE, TRUNCATE_EXISTING, WRITE), attributes));
+  public static Growing start(Path file) throws IOException {
+    return new Growing(file, overwrite(file));
+  }
+
+  /** Opens a file for writing from its start. It is then empty and private. */
+  public static FileChannel overwrite(Path file) throws IOException {
+    makePrivate(file);
+    return FileChannel.open(file, Set.of(CREATE, TRUNCATE_EXISTING, WRITE), PRIVATE);
+  }
+
+  /** Takes all rights from other users, if this is a regular file. Devices and pipes stay. */
+  public static void makePrivate(Path file) throws IOException {
+    if (Files.isRegularFile(file)) {
+      Set<PosixFilePermission> rights = new HashSet<>(Files.getPosixFilePermissions(file));
+      if (rights.retainAll(PosixFilePermissions.fromString("rwx------"))) {
+        Files.setPosixFilePermissions(file, rights);
+      }
+    }
   }
 
   /** Creates a file that consists of a hole, or resizes an existing one. */
   public static void resize(Path file, long bytes) throws IOException {
+    FileChannel.open(file, Set.of(CREATE, WRITE), PRIVATE).close();
     try (RandomAccessFile resized = new RandomAccessFile(file.toFile(), "rw")) {
       resized.setLength(bytes);
     }
@@ -133,14 +156,15 @@ public final class DurableFile {
   /**
    * Creates a folder and its missing parents.
    *
-   * @param attributes such as {@link #PRIVATE_FOLDER}, for each new folder
+   * @param attributes of each new folder; the default is {@link #PRIVATE_FOLDER}
    * @return the folder
    */
   public static Path createFolders(Path folder, FileAttribute<?>... attributes) throws IOException {
     if (!Files.isDirectory(folder)) {
       createFolders(folder.toAbsolutePath().getParent(), attributes);
       try {
-        Files.createDirectory(folder, attributes);
+        Files.createDirectory(
+            folder, attributes.length == 0 ? new FileAttribute<?>[] {PRIVATE_FOLDER} : attributes);
       } catch (FileAlreadyExistsException e) {
         if (!Files.isDirectory(folder)) { // otherwise another writer was faster
           throw e;

@@ -95,7 +95,7 @@ class DurableFileTest {
 
   @Test
   void growingFileMayBeADevice() throws IOException {
-    try (DurableFile.Growing file = DurableFile.start(Path.of("/dev/null"), DurableFile.PRIVATE)) {
+    try (DurableFile.Growing file = DurableFile.start(Path.of("/dev/null"))) {
       assertThat(file.write(ByteBuffer.wrap(NEW))).isEqualTo(NEW.length);
     }
   }

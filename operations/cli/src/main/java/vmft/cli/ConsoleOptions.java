@@ -4,7 +4,7 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import java.nio.channels.Channels;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -18,6 +18,7 @@ import vmft.console.ConsoleHistory;
 import vmft.console.ConsoleState;
 import vmft.console.netty.ConsoleServer;
 import vmft.core.Daemon;
+import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.Program;
 import vmft.core.VmftException;
@@ -71,7 +72,10 @@ public final class ConsoleOptions {
     try {
       if (file != null) {
         ConsoleWriter out =
-            new ConsoleWriter(Files.newOutputStream(file), file.toString(), events::note);
+            new ConsoleWriter(
+                Channels.newOutputStream(DurableFile.overwrite(file)),
+                file.toString(),
+                events::note);
         return new Console(out, null, terminal(events), history, server, address);
       }
     } catch (IOException e) {

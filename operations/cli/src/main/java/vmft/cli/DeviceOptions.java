@@ -40,7 +40,7 @@ import vmft.tls.TlsSettings;
 
 /** Options for the machine's optional devices. */
 final class DeviceOptions {
-  private static final String IMAGE_SYNTAX = "FILE[,mode=ro|cow|rw][,limit=MIB]";
+  private static final String IMAGE_SYNTAX = "FILE,mode=rw|cow|ro[,limit=MIB]";
 
   /** The live replica of a machine answers at once or never. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
@@ -54,11 +54,12 @@ final class DeviceOptions {
       names = "--disk",
       paramLabel = IMAGE_SYNTAX + " or " + RemoteDiskArgument.SYNTAX,
       description =
-          "Add a disk. FILE is a raw image. It never changes: writes stay in memory until"
-              + " power-off, up to a limit in MiB (default "
+          "Add a disk. FILE is a raw image. With mode=rw the guest changes the file, which works"
+              + " only for a machine without a backup. With mode=cow its writes stay in memory, up"
+              + " to a limit in MiB (default "
               + ImageDisk.DEFAULT_LIMIT_MIB
-              + "). mode=ro forbids writing. With mode=rw the guest changes the file, which works"
-              + " only for a machine without a backup. An NBD export is shared by both replicas;"
+              + "), and are dropped at power-off. mode=ro forbids writing."
+              + " An NBD export is shared by both replicas;"
               + " with mode=separate, each replica names its own, and from=... copies the"
               + " differences from another export first. A backup that joins a running machine"
               + " copies them from the live replica's disk. See docs/reference/DISK.md.")
@@ -176,7 +177,7 @@ final class DeviceOptions {
   }
 
   private ImageDisk imageDisk() {
-    Mode mode = Mode.COPY_ON_WRITE;
+    Mode mode = null;
     Integer limit = null;
     List<String> parts = parts();
     for (String part : parts.subList(1, parts.size())) {
@@ -189,10 +190,20 @@ final class DeviceOptions {
             "--disk: expected " + IMAGE_SYNTAX + ", found '" + part + "'");
       }
     }
+    if (mode == null) {
+      throw lacksMode(parts.getFirst());
+    }
     int usual = mode == Mode.READ_ONLY ? 0 : ImageDisk.DEFAULT_LIMIT_MIB;
     requireMemory(limit == null ? usual : limit);
     DiskFile file = file();
     return new ImageDisk(mode, file.bytes(), limit == null ? usual : limit, file.sha256());
+  }
+
+  /** No mode is the default: one would drop the guest's writes, and another change the file. */
+  static VmftException lacksMode(String file) {
+    return VmftException.badInput(
+        "disk %s: expected a mode after the name. Add ,mode=rw to keep the guest's writes in the file, ,mode=cow to drop them at power-off, or ,mode=ro to forbid them. A machine with a backup keeps them with --volume PATH:SIZE --volume-from FILE",
+        file);
   }
 
   /** The guest may write up to the limit, and both replicas must be able to keep it. */
@@ -285,6 +296,9 @@ final class DeviceOptions {
 
   private DiskConnection connect(RemoteDiskArgument argument) {
     if (argument.mode() != RemoteDiskArgument.Mode.SEPARATE) {
+      if (spec.name().equals("primary")) {
+        DiskConnection.requireSafeToShare(argument, tls.settings());
+      }
       return DiskConnection.toShared(argument.uri(), tls.settings());
     }
     DiskConnection own = DiskConnection.toSeparate(argument.uri(), tls.settings());

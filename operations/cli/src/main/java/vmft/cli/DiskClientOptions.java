@@ -6,6 +6,7 @@ import java.util.List;
 import picocli.CommandLine.Mixin;
 import vmft.channel.HostAndPort;
 import vmft.control.ThisHost;
+import vmft.core.DurableFile;
 import vmft.core.Program;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
@@ -52,11 +53,14 @@ final class DiskClientOptions {
 
   /** Opens a disk to write to. */
   BlockStore openTarget(String disk, List<String> contexts) {
-    return Disks.open(() ->
-        NbdUri.looksLikeOne(disk)
-            ? RemoteStore.open(
-                NbdUri.parse(disk), false, settings().withContexts(contexts), state -> {})
-            : FileStore.open(Path.of(disk), false));
+    return Disks.open(() -> {
+      if (NbdUri.looksLikeOne(disk)) {
+        return RemoteStore.open(
+            NbdUri.parse(disk), false, settings().withContexts(contexts), state -> {});
+      }
+      DurableFile.makePrivate(Path.of(disk));
+      return FileStore.open(Path.of(disk), false);
+    });
   }
 
   /** Refuses what looks like a restore, and would only create a file with the machine's name. */

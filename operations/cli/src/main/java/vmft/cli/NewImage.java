@@ -5,10 +5,9 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFileAttributeView;
-import java.nio.file.attribute.PosixFileAttributes;
 import vmft.core.DurableFile;
 import vmft.core.RawImage;
+import vmft.host.volume.ProvidedImage;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
 
@@ -41,9 +40,10 @@ final class NewImage implements Closeable {
     NewImage image = new NewImage(exists ? path.toRealPath() : path);
     try {
       image.old = exists && Files.size(path) > 0 ? FileStore.open(path, false) : null;
+      DurableFile.makePrivate(image.unfinished); // a killed command may have left it
       image.store = FileStore.create(image.unfinished, bytes);
       if (exists) {
-        image.inheritAccess();
+        image.inheritOwner();
       }
       return image;
     } catch (IOException e) {
@@ -52,14 +52,9 @@ final class NewImage implements Closeable {
     }
   }
 
-  private void inheritAccess() throws IOException {
-    PosixFileAttributes wanted = Files.readAttributes(file, PosixFileAttributes.class);
-    PosixFileAttributeView own =
-        Files.getFileAttributeView(unfinished, PosixFileAttributeView.class);
-    own.setPermissions(wanted.permissions());
+  private void inheritOwner() throws IOException {
     try {
-      own.setGroup(wanted.group());
-      own.setOwner(wanted.owner());
+      Files.setOwner(unfinished, Files.getOwner(file));
     } catch (FileSystemException e) {
       // only root may give a file away
     }
@@ -71,6 +66,7 @@ final class NewImage implements Closeable {
 
   /** Follows a flush of the store. */
   void finish() throws IOException {
+    ProvidedImage.recordSize(unfinished);
     RawImage.rename(unfinished, file);
   }
 

@@ -29,6 +29,7 @@ import vmft.local.LocalVolume;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
+import vmft.machine.MachineConfig;
 import vmft.nbd.store.DiskCopy;
 import vmft.net.netty.LocalCable;
 import vmft.playback.Moment;
@@ -139,6 +140,11 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
       description = "Write the number of this process to this file, and delete it at the end.")
   private Path pidFile;
 
+  @Option(
+      names = "--discard-writes",
+      description = "Run a disk as the guest in a copy, and delete that at the end.")
+  private boolean discardsWrites;
+
   private DigestSchedule digests;
   private boolean outputLost;
   private boolean hasServices;
@@ -158,10 +164,16 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
           " cannot be combined with --from: the machine keeps its guest");
     }
     if (from == null && own.machine().foreignDisk().isPresent()) {
+      if (!discardsWrites) {
+        throw VmftException.badInput(
+            Program.named(
+                "%s: run would drop the guest's writes at the end. To keep them, use ./vmft up; to drop them, add --discard-writes"),
+            own.machine().foreignDisk().get());
+      }
       DiskGuest.prepare(own.machine(), this);
-      note(
-          Program.named(
-              "The guest changes only the copy, which is deleted at the end. ./vmft up keeps it."));
+    } else if (discardsWrites) {
+      throw VmftException.badInput(
+          "--discard-writes needs a disk as the guest; with --disk, write FILE,mode=cow");
     }
     service.buildFor(
         own.machine(), () -> ArchitectureFacts.of(LocalMachine.named(own.machine().guestName())));
@@ -425,15 +437,24 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
         machine,
         saved.identity(copy, machine.engineIdentity()),
         description.guestFiles(),
-        machine.hasRemoteDisk() ? copyOfVolume(snapshot, machine) : own.machine().disk(),
+        machine.hasRemoteDisk()
+            ? copyOfVolume(snapshot, description, machine)
+            : own.machine().disk(),
         own.services(),
         saved.at());
   }
 
   /** The guest changes a copy that has no name, so that the snapshot can be started again. */
-  private static DiskAttachment copyOfVolume(Path snapshot, Machine machine) {
+  private static DiskAttachment copyOfVolume(
+      Path snapshot, TraceHeader description, Machine machine) {
     Path volume = SnapshotFile.volumeOf(snapshot);
     try (TraceFolder temporary = TraceFolder.of(null)) {
+      long bytes =
+          MachineConfig.parse(description.identity().configuration()).disk().orElseThrow().bytes();
+      if (Files.size(volume) < bytes) {
+        throw new IOException(
+            "it is cut short: expected %d bytes, found %d".formatted(bytes, Files.size(volume)));
+      }
       return new DiskAttachment.ChangingFile(
           new FileDiskLink(DiskCopy.copyImage(volume, temporary.file("volume"))));
     } catch (IOException e) {

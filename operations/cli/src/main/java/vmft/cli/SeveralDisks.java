@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import vmft.core.VmftException;
@@ -23,7 +22,7 @@ import vmft.run.Disks;
  * with {@code mode=rw} is, so the log has what the guest reads.
  */
 record SeveralDisks(RemoteDisk config, BlockStore store) {
-  static final String SYNTAX = "FILE[,mode=ro|cow|rw]";
+  static final String SYNTAX = "FILE,mode=rw|cow|ro";
 
   private static final Pattern ARGUMENT = Pattern.compile("([^,]+)(?:,mode=(ro|cow|rw))?");
 
@@ -54,7 +53,10 @@ record SeveralDisks(RemoteDisk config, BlockStore store) {
           "with several disks, expected %s for each, found %s", SYNTAX, argument);
     }
     Path file = Path.of(match.group(1));
-    String mode = Objects.requireNonNullElse(match.group(2), "cow");
+    String mode = match.group(2);
+    if (mode == null) {
+      throw DeviceOptions.lacksMode(argument);
+    }
     long bytes = file.toFile().length();
     if (Files.isRegularFile(file) && bytes % DiskConfig.SECTOR_BYTES != 0) {
       throw VmftException.badInput(

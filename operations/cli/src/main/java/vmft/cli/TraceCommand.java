@@ -3,6 +3,9 @@ package vmft.cli;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.Writer;
+import java.nio.channels.Channels;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,6 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import vmft.cli.terminal.Terminal;
+import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.inspect.TraceDump;
@@ -198,7 +202,9 @@ public final class TraceCommand extends Subcommand {
     PictureData data =
         new PictureData(System.currentTimeMillis(), trace.toString(), List.of(machine));
     try {
-      Files.writeString(file, Picture.of(data));
+      try (Writer out = Channels.newWriter(DurableFile.overwrite(file), StandardCharsets.UTF_8)) {
+        out.write(Picture.of(data));
+      }
     } catch (IOException e) {
       throw new VmftException(
           Failure.BAD_INPUT,

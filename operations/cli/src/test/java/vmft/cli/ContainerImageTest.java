@@ -10,6 +10,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,7 +37,7 @@ final class ContainerImageTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "run hello --disk IMAGE",
+        "run hello --disk IMAGE,mode=cow",
         "run hello --disk IMAGE,mode=ro",
         "run hello --disk IMAGE,mode=rw",
         "run FOLDER",
@@ -83,9 +86,72 @@ final class ContainerImageTest {
     String create = "%s create -q -f %s %s 1M".formatted(QEMU_IMG, format, image);
     assertThat(new ProcessBuilder(create.split(" ")).start().waitFor()).isZero();
 
-    assertThat(run(ExitStatus.USAGE, "run", "hello", "--disk", image.toString()))
+    assertThat(run(ExitStatus.USAGE, "run", "hello", "--disk", image + ",mode=cow"))
         .hasLineCount(1)
         .contains("is a " + name + " image");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "run hello --disk IMAGE",
+        "run hello --disk IMAGE,limit=8",
+        "run hello --disk IMAGE,mode=ro --add-disk IMAGE",
+        "run hello --disk IMAGE --add-disk IMAGE,mode=ro",
+        "protect hello --disk IMAGE",
+        "up hello --disk IMAGE --detach",
+        "primary hello --disk IMAGE --tas a=127.0.0.1:7,b=127.0.0.1:8,c=127.0.0.1:9 --backup 127.0.0.1:7"
+      })
+  void imageWithoutAModeIsRefusedWithTheModes(String command) throws Exception {
+    Path image = Files.write(folder.resolve("disk.img"), new byte[4096]);
+    String line =
+        command
+            .replaceFirst("IMAGE", image.toString())
+            .replace("IMAGE", Files.copy(image, folder.resolve("other.img")).toString());
+
+    assertThat(run(ExitStatus.USAGE, line.split(" ")))
+        .hasLineCount(1)
+        .contains("mode=rw", "mode=cow", "mode=ro", "--volume-from");
+  }
+
+  @Test
+  void diskAsTheGuestRunsOnlyIfItsWritesMayBeDropped() throws Exception {
+    Path image = Files.write(folder.resolve("disk.qcow2"), QCOW2);
+
+    assertThat(run(ExitStatus.USAGE, "run", image.toString()))
+        .hasLineCount(1)
+        .contains("--discard-writes");
+  }
+
+  @Test
+  void filesWithAGuestsDataArePrivateAlsoIfTheyReplaceOthers() throws Exception {
+    Path image = Files.write(folder.resolve("disk.img"), new byte[4096]);
+    Path out = Files.createDirectory(folder.resolve("out"));
+    for (String name : List.of("old.trace", "old.log", "old.img", "level.img")) {
+      Files.setPosixFilePermissions(
+          Files.copy(image, out.resolve(name)), PosixFilePermissions.fromString("rw-rw-rw-"));
+    }
+
+    for (String age : List.of("/old", "/new")) {
+      run(
+          ExitStatus.OK,
+          "run",
+          "hello",
+          "--trace",
+          out + age + ".trace",
+          "--console",
+          out + age + ".log");
+      run(ExitStatus.OK, "disk", "copy", image.toString(), out + age + ".img");
+    }
+    run(ExitStatus.OK, "disk", "level", image.toString(), out + "/level.img");
+
+    try (Stream<Path> files = Files.list(out)) {
+      assertThat(files)
+          .allSatisfy(it ->
+              assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(it)))
+                  .as("%s", it)
+                  .endsWith("------"));
+    }
   }
 
   @Test
@@ -94,7 +160,7 @@ final class ContainerImageTest {
     try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(image))) {
       out.write(new byte[4096]);
     }
-    assertThat(run(ExitStatus.USAGE, "run", "hello", "--disk", image.toString()))
+    assertThat(run(ExitStatus.USAGE, "run", "hello", "--disk", image + ",mode=cow"))
         .contains("packed with gzip; unpack it")
         .doesNotContain("truncate");
   }
@@ -125,7 +191,7 @@ final class ContainerImageTest {
         Files.write(folder.resolve("disk.img"), ByteBuffer.allocate(4096).put(QCOW2).array());
     Path mark = Files.createFile(folder.resolve("disk.img.is-raw"));
     String trace = folder.resolve("hello.trace").toString();
-    run(ExitStatus.OK, "run", "hello", "--disk", image.toString(), "--trace", trace);
+    run(ExitStatus.OK, "run", "hello", "--disk", image + ",mode=cow", "--trace", trace);
     Files.delete(mark);
 
     run(ExitStatus.OK, "replay", trace);

@@ -57,7 +57,7 @@ final class DiskCommandTest {
   }
 
   @Test
-  void copyReplacesTheFileBehindALinkAndKeepsItsPermissions() throws Exception {
+  void copyReplacesTheFileBehindALinkAndMakesItPrivate() throws Exception {
     Files.write(copy, new byte[3_000_000]);
     Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString("rw-r-----"));
     Path link = Files.createSymbolicLink(folder.resolve("latest"), copy);
@@ -66,7 +66,7 @@ final class DiskCommandTest {
 
     assertThat(copy).hasSameBinaryContentAs(image);
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(copy)))
-        .isEqualTo("rw-r-----");
+        .isEqualTo("rw-------");
     assertThat(folder.toFile().list()).containsOnly("disk.img", "copy.img", "latest");
   }
 

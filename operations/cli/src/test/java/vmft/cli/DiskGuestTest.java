@@ -57,7 +57,7 @@ class DiskGuestTest {
   void findsKernelAndCard(String arguments, String found) throws Exception {
     make(arguments.split(" ", -1)[0]);
 
-    computer.start("run " + arguments).awaitMessage(found);
+    computer.start("run --discard-writes " + arguments).awaitMessage(found);
   }
 
   @ParameterizedTest
@@ -83,7 +83,7 @@ class DiskGuestTest {
   void obstacleIsNamed(String disk, String reason) throws Exception {
     make(disk);
 
-    computer.start("run " + disk).awaitMessage(reason).awaitExit(2);
+    computer.start("run --discard-writes " + disk).awaitMessage(reason).awaitExit(2);
 
     assertThat(folder.resolve("data/vmft/imports")).isEmptyDirectory();
   }
@@ -94,7 +94,7 @@ class DiskGuestTest {
     byte[] before = Files.readAllBytes(folder.resolve("saved.qcow2"));
 
     computer
-        .start("run saved.qcow2 --boot-entry 4.19")
+        .start("run --discard-writes saved.qcow2 --boot-entry 4.19")
         .awaitMessage("3 * Older > Linux 5.9")
         .awaitExit(2);
 

@@ -97,8 +97,8 @@ public record LocalVolume(LocalMachine machine) {
       DurableFile.resize(unfinished, volume.bytes());
       EmptyFileSystem.createIn(unfinished);
       RawImage.rename(unfinished, image());
-    } else if (image().toFile().length() < volume.bytes()) {
-      DurableFile.resize(image(), volume.bytes());
+    } else {
+      enlarge(setting().orElse(volume).bytes(), volume.bytes());
     }
     // Older releases served the file. None of their replicas is left if its lock is free.
     try (FileStore locked = FileStore.open(image(), false)) {
@@ -156,12 +156,21 @@ public record LocalVolume(LocalMachine machine) {
   void fit(MachineRecord record) throws IOException {
     if (exists() && onlyCopy(record).isPresent()) {
       long bytes = blueprint(record).volume().orElseThrow().bytes();
-      if (Files.size(image()) < bytes) {
-        try (BlockStore file = FileStore.peek(image())) {
-          ProvidedImage.requireWhole(image(), file);
-        }
-        DurableFile.resize(image(), bytes);
+      enlarge(bytes, bytes);
+    }
+  }
+
+  /**
+   * @param lastBytes the size of the volume so far
+   */
+  private void enlarge(long lastBytes, long bytes) throws IOException {
+    if (Files.size(image()) < lastBytes) {
+      try (BlockStore file = FileStore.peek(image())) {
+        ProvidedImage.requireWhole(image(), file, lastBytes);
       }
+    }
+    if (Files.size(image()) < bytes) {
+      DurableFile.resize(image(), bytes);
     }
   }
 

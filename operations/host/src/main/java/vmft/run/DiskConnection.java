@@ -1,6 +1,7 @@
 package vmft.run;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -17,6 +18,7 @@ import vmft.disk.NbdDiskLink;
 import vmft.event.Event;
 import vmft.event.EventSink;
 import vmft.log.MachineIdentity;
+import vmft.nbd.ExportName;
 import vmft.nbd.Holder;
 import vmft.nbd.NbdException;
 import vmft.nbd.NbdUri;
@@ -64,6 +66,24 @@ public final class DiskConnection implements DiskAttachment {
   /** Connects to a shared disk without claiming it. */
   public static DiskConnection toShared(NbdUri uri, TlsSettings tls) {
     return new DiskConnection(uri, Optional.empty(), ClientSettings.defaults().withTls(tls));
+  }
+
+  /** Refuses a server on which one fault could damage the shared disk of a new pair. */
+  public static void requireSafeToShare(RemoteDiskArgument disk, TlsSettings tls) {
+    ClientSettings settings =
+        ClientSettings.defaults().withTls(tls).withContexts(List.of(ExportName.FENCE_CONTEXT));
+    try (DiskConnection probe = new DiskConnection(disk.uri(), Optional.empty(), settings)) {
+      ExportInfo info = probe.client.info();
+      if (disk.writable() && !info.fenced()) {
+        throw VmftException.badInput(
+            "disk %s: the server does not fence, so a late write of an old primary could corrupt the disk; put 'vmft disk serve' in front of it, see docs/reference/DISK.md",
+            disk.uri());
+      }
+      Optional<String> weakness = Disks.weakness(disk.uri(), info);
+      if (disk.writable() && weakness.isPresent()) {
+        throw VmftException.badInput("disk %s; use another server", weakness.get());
+      }
+    }
   }
 
   /** Connects to a separate disk and claims it, since no other replica uses it. */

@@ -107,7 +107,9 @@ class LocalVolumeTest {
 
   @Test
   void smallerImageOfAnOperatorIsNoCopyThatIsCutShort() throws IOException {
-    write(volume.image(), "from before it grew");
+    ByteBuffer whole = ByteBuffer.allocate(4096).order(ByteOrder.LITTLE_ENDIAN);
+    whole.putInt(1024 + 4, 4).putChar(1024 + 56, (char) 0xef53); // 4 KiB of ext4
+    Files.write(volume.image(), whole.array());
 
     volume.fit(record(OFF_ON_B));
 

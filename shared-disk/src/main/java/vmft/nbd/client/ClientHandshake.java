@@ -138,7 +138,7 @@ public final class ClientHandshake {
   }
 
   private void askForFence() {
-    if (structured && export.needsFence()) {
+    if (structured && (export.needsFence() || wantedContexts.contains(ExportName.FENCE_CONTEXT))) {
       List<String> query = List.of(ExportName.FENCE_CONTEXT);
       ask(Step.LIST_CONTEXTS, new Option.MetaContexts(false, uri.export(), query));
     } else {

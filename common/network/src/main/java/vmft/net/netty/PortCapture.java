@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import vmft.core.DurableFile;
 import vmft.packet.MacAddress;
 import vmft.packet.PcapFile;
 import vmft.tls.Sockets;
@@ -41,8 +42,8 @@ final class PortCapture implements Closeable {
    */
   static void prepare(Path directory) throws IOException {
     try {
-      Files.createDirectories(directory);
-      Files.writeString(directory.resolve(NAMES), "");
+      DurableFile.createFolders(directory);
+      DurableFile.overwrite(directory.resolve(NAMES)).close();
     } catch (IOException e) {
       throw new IOException(
           "cannot write captures to " + directory + ": " + Sockets.describe(e), e);
@@ -63,12 +64,7 @@ final class PortCapture implements Closeable {
   }
 
   private PcapFile create(String name) throws IOException {
-    FileChannel channel =
-        FileChannel.open(
-            directory.resolve(name + ".pcap"),
-            StandardOpenOption.CREATE,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.TRUNCATE_EXISTING);
+    FileChannel channel = DurableFile.overwrite(directory.resolve(name + ".pcap"));
     opened.add(channel);
     return new PcapFile(channel);
   }

@@ -26,6 +26,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Setting;
+import vmft.mail.GuestCommand;
 import vmft.mail.GuestVersions;
 import vmft.mail.ServicesReport;
 import vmft.net.Publication;
@@ -140,9 +141,16 @@ public record RunningServices(
             .map(Publication::guestPort)
             .distinct()
             .toList();
-    guest()
-        .begin(tar, state.version(), seal(blueprint.get(Setting.PUBLISH).orElse("")), targets)
-        .forEach(progress);
+    try {
+      guest()
+          .begin(tar, state.version(), seal(blueprint.get(Setting.PUBLISH).orElse("")), targets)
+          .forEach(progress);
+    } catch (GuestCommand.Refused e) {
+      if (guest().describe().version() == state.version()) { // else another update owns the ports
+        describe(blueprint);
+      }
+      throw e;
+    }
   }
 
   /** Changes the published ports and the names of the images. */

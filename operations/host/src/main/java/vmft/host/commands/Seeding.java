@@ -78,8 +78,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
     }
     blueprint
         .sharedDisk()
-        .ifPresent(
-            disk -> DiskConnection.toShared(RemoteDiskArgument.parse(disk).uri(), tls).close());
+        .ifPresent(disk -> DiskConnection.requireSafeToShare(RemoteDiskArgument.parse(disk), tls));
   }
 
   /** Copies, because the originals change when a guest is built again. */
@@ -142,7 +141,8 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
             "%s has %d bytes, more than the volume %s; give --volume a larger size",
             sources.volumeContent(), content.bytes(), volume);
       }
-      ProvidedImage.requireWhole(sources.volumeContent(), content);
+      ProvidedImage.requireWhole(
+          sources.volumeContent(), content, volume.isRoot() ? 0 : volume.bytes());
       if (sources.isDisposable() && link(image, sources.volumeContent())) {
         return;
       }

@@ -79,7 +79,7 @@ class SeedingTest {
     DurableFile.resize(backup, 4 << 20);
 
     assertThatThrownBy(() -> seeding.prepare(Change.Seed.FRESH, Inventory.empty("a")))
-        .hasMessageContaining("is cut short: its file system has 8388608 bytes");
+        .hasMessageContaining("is cut short: its file system or partition table has 8388608 bytes");
     assertThat(folder.inventory(blueprint, Optional.empty()).copies()).containsExactly(whole);
   }
 }

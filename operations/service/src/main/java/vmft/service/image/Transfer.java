@@ -8,8 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -29,14 +27,12 @@ public final class Transfer {
    */
   private static final int PERMISSIONS = 0777;
 
-  private static final int OWNER_MAY_ENTER = 0700;
-
-  private static final FileAttribute<?> PRIVATE =
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+  private static final int OF_OWNER = 0700;
 
   private final Path target;
   private final Progress progress;
   private final Set<Path> files = new HashSet<>();
+  private final Set<Path> ownFolders = new HashSet<>();
   private final Deque<Folder> created = new ArrayDeque<>();
 
   private record Folder(Path path, TarArchiveEntry entry) {}
@@ -70,7 +66,7 @@ public final class Transfer {
       }
     }
     for (Folder folder : transfer.created) {
-      setAttributes(folder.path, folder.entry, OWNER_MAY_ENTER);
+      transfer.setAttributes(folder.path, folder.entry, OF_OWNER);
     }
   }
 
@@ -99,7 +95,8 @@ public final class Transfer {
     }
     if (entry.isDirectory()) {
       if (!isFolder) {
-        created.push(new Folder(Files.createDirectory(path), entry));
+        created.push(new Folder(Files.createDirectory(path, DurableFile.PRIVATE_FOLDER), entry));
+        ownFolders.add(path);
       }
     } else if (entry.isFIFO() || entry.isCharacterDevice() || entry.isBlockDevice()) {
       progress.note(Names.printable(entry.getName()) + " is a pipe or device, so it is not copied");
@@ -117,7 +114,9 @@ public final class Transfer {
       } else if (!entry.isLink()) {
         try (FileChannel out =
             FileChannel.open(
-                next, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), PRIVATE)) {
+                next,
+                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                DurableFile.PRIVATE)) {
           tar.copyTo(Channels.newOutputStream(out));
           out.force(true);
         }
@@ -135,9 +134,10 @@ public final class Transfer {
     }
   }
 
-  private static void setAttributes(Path path, TarArchiveEntry entry, int least)
-      throws IOException {
+  /** Other users get no rights, except inside a new folder, which they cannot enter. */
+  private void setAttributes(Path path, TarArchiveEntry entry, int least) throws IOException {
     Files.setLastModifiedTime(path, entry.getLastModifiedTime());
-    Files.setAttribute(path, "unix:mode", (entry.getMode() & PERMISSIONS) | least);
+    int most = ownFolders.contains(path.getParent()) ? PERMISSIONS : OF_OWNER;
+    Files.setAttribute(path, "unix:mode", (entry.getMode() & most) | least);
   }
 }

@@ -33,7 +33,8 @@ final class TransferTest {
     assertThat(List.of("both", "sub/same", "link"))
         .allSatisfy(it -> assertThat(folder.resolve("to/" + it)).hasContent("2"));
     assertThat((int) Files.getAttribute(folder.resolve("to/sub"), "unix:mode") & 07777)
-        .isEqualTo(0750);
+        .isEqualTo(0700);
+    assertThat((int) Files.getAttribute(folder.resolve("to/both"), "unix:mode") & 077).isZero();
   }
 
   @Test
