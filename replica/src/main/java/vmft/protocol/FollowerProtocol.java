@@ -388,6 +388,7 @@ public final class FollowerProtocol extends ReplicaProtocol {
         List.of(),
         false,
         primaryId.isNamed() ? Roster.Second.POSSIBLE : Roster.Second.UNSUPPORTED,
+        "",
         "");
   }
 

@@ -653,7 +653,8 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
         backups.entries(),
         newcomer != null,
         named ? second : Roster.Second.UNSUPPORTED,
-        slowHost);
+        slowHost,
+        shared.patience().lastSuspect());
   }
 
   /**

@@ -52,7 +52,9 @@ final class Patience {
   private Term suspected;
 
   private ReplicaId suspect = ReplicaId.NONE;
-  private long suspectedSince;
+
+  /** When the last silence that raised a suspicion began; unset before the first one. */
+  private long suspectedSince = Long.MIN_VALUE;
 
   /** When {@link #longestSilence} was last set or halved; unset before its first use. */
   private long halvedAt = Long.MIN_VALUE;
@@ -97,6 +99,10 @@ final class Patience {
     suspect = channel;
     suspected = term;
     suspectedSince = silentSince;
+  }
+
+  long suspectedSince() {
+    return suspectedSince;
   }
 
   /** Any heartbeat of another replica. No limit would cover a very long silence. */

@@ -1,5 +1,6 @@
 package vmft.protocol;
 
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import vmft.channel.Heartbeat;
@@ -37,6 +38,15 @@ final class PatienceByHost {
 
   long cap() {
     return unnamed.cap();
+  }
+
+  /** The host whose silence has last raised a suspicion; empty if there is none. */
+  String lastSuspect() {
+    return byName.entrySet().stream()
+        .filter(it -> it.getValue().suspectedSince() != Long.MIN_VALUE)
+        .max(Comparator.comparingLong(it -> it.getValue().suspectedSince()))
+        .map(Map.Entry::getKey)
+        .orElse("");
   }
 
   void onHeartbeat(Heartbeat heartbeat, long now) {

@@ -12,6 +12,7 @@ import java.util.Objects;
  * @param joining whether a further one is copying the machine
  * @param second whether a backup could join beside another one
  * @param slowHost that of the last backup that was dismissed for being slow; else empty
+ * @param silentHost that of the last partner that was suspected for lack of heartbeats; else empty
  */
 public record Roster(
     String replica,
@@ -19,17 +20,20 @@ public record Roster(
     List<Entry> backups,
     boolean joining,
     Second second,
-    String slowHost) {
+    String slowHost,
+    String silentHost) {
   public static final int MAX_BACKUPS = 2;
 
   /** The roster of a replica whose release reports none. */
-  public static final Roster UNKNOWN = new Roster("", "", List.of(), false, Second.UNSUPPORTED, "");
+  public static final Roster UNKNOWN =
+      new Roster("", "", List.of(), false, Second.UNSUPPORTED, "", "");
 
   /** Any field may be missing in a report. */
   public Roster {
     replica = Objects.requireNonNullElse(replica, "");
     heir = Objects.requireNonNullElse(heir, "");
     slowHost = Objects.requireNonNullElse(slowHost, "");
+    silentHost = Objects.requireNonNullElse(silentHost, "");
     backups = backups == null ? List.of() : List.copyOf(backups);
     second = Objects.requireNonNullElse(second, Second.UNSUPPORTED);
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import vmft.channel.Heartbeat;
+import vmft.channel.Peer;
 import vmft.channel.ReplicaId;
 import vmft.core.Term;
 import vmft.log.MachineIdentity;
@@ -32,6 +33,19 @@ class FailureDetectorTest {
       new FailureDetector(NO_GRACE, patience, 0, Signal.HEARTBEAT, Signal.LOG_TRAFFIC);
   private final FailureDetector detectorWithGrace =
       new FailureDetector(LIMITS, patience, 0, Signal.HEARTBEAT);
+
+  @Test
+  void replicaRemembersTheLastHostThatHasFallenSilent() {
+    PatienceByHost hosts = new PatienceByHost(LIMITS);
+    Patience withA = hosts.with(new Peer(ReplicaId.NONE, "a"));
+    Patience withB = hosts.with(new Peer(ReplicaId.NONE, "b"));
+    assertThat(hosts.lastSuspect()).isEmpty();
+
+    withB.onSuspicion(new Term("m", 1), ReplicaId.NONE, -HOUR);
+    assertThat(hosts.lastSuspect()).isEqualTo("b");
+    withA.onSuspicion(new Term("m", 2), ReplicaId.NONE, 0);
+    assertThat(hosts.lastSuspect()).isEqualTo("a");
+  }
 
   @Test
   void replicaWithAllSignalsIsNotSuspected() {

@@ -403,6 +403,7 @@ final class ModelReplica extends SimReplica {
                 backups.stream().map(this::entryOf).toList(),
                 newcomer != null,
                 Roster.Second.POSSIBLE,
+                "",
                 ""));
   }
 

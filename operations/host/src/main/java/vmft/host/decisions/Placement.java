@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import vmft.host.decisions.NextStep.Reason;
 import vmft.host.decisions.NextStep.Start;
 import vmft.host.decisions.NextStep.Wait;
@@ -119,6 +120,8 @@ public record Placement(
     return machine
         .description()
         .flatMap(Description::next)
+        .filter(it -> storage() != Storage.COPIES || it.storage() == Storage.COPIES)
+        .filter(it -> fleet.conflict(machine.name(), it).isEmpty())
         .filter(it -> couldBootNext && machine.isSilentFor(COMMAND))
         .or(() -> machine.blueprint().filter(it -> machine.isSilentFor(REPLACEMENT)))
         .map(NextStep.EndReplacement::new);
@@ -188,12 +191,24 @@ public record Placement(
       return new Wait(Reason.NOT_THIS_HOST);
     }
     String slow = status.roster().slowHost();
+    List<String> candidates =
+        second ? fleet.candidatesForSecond(machine) : fleet.candidates(machine);
+    String silent = status.roster().silentHost();
+    // A host that has fallen silent may have a link that flaps. Only a large copy is worth that
+    // risk.
+    boolean avoidsSilent =
+        !hasLargeVolume()
+            && candidates.stream()
+                .anyMatch(it -> !it.equals(silent) && !it.equals(slow) && fleet.isFit(it, machine));
+    Predicate<String> isAvoided = it -> it.equals(slow) || (avoidsSilent && it.equals(silent));
     int place =
-        (second ? fleet.candidatesForSecond(machine) : fleet.candidates(machine))
-            .stream().sorted(Comparator.comparing(slow::equals)).toList().indexOf(here.host());
+        candidates.stream()
+            .sorted(Comparator.comparing(isAvoided::test))
+            .toList()
+            .indexOf(here.host());
     boolean isFavoured =
         !here.copies().isEmpty()
-            && !slow.equals(here.host())
+            && !isAvoided.test(here.host())
             && !fleet.hasBrokenLink(here.host())
             && fleet.isFit(here.host(), machine);
     Duration turn = waitForRecentCopy(slow).plus(JOIN_TURN.multipliedBy(isFavoured ? 0 : place));
@@ -261,7 +276,12 @@ public record Placement(
             .filter(it -> !it.name().equals(slowHost) && !fleet.hasBadLink(it.name()))
             .filter(it -> it.silence().compareTo(copy) < 0)
             .isPresent();
-    return waits && copy.compareTo(START_TURN) >= 0 ? copy : Duration.ZERO;
+    return waits && hasLargeVolume() ? copy : Duration.ZERO;
+  }
+
+  /** Whether a full copy of the volume takes longer than a turn. */
+  private boolean hasLargeVolume() {
+    return usedBytes / COPIED_PER_SECOND >= START_TURN.toSeconds();
   }
 
   /** An operator has asked for a boot. */

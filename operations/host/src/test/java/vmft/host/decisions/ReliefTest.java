@@ -30,7 +30,7 @@ class ReliefTest {
   private ReplicaStatus primary(Roster.Entry... backups) {
     return at.status(
         ReplicaState.PRIMARY,
-        new Roster("ra", "", List.of(backups), false, Roster.Second.POSSIBLE, ""));
+        new Roster("ra", "", List.of(backups), false, Roster.Second.POSSIBLE, "", ""));
   }
 
   private Relief relief(Roster.Entry... backups) {

@@ -15,6 +15,7 @@ import vmft.host.records.Reach;
 import vmft.host.records.Situation;
 import vmft.host.records.VolumeReport;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.Roster;
 
 /** The machine runs on a, and has just lost its backup on b. The spare c has an older copy. */
 class ReturningHostTest {
@@ -26,12 +27,15 @@ class ReturningHostTest {
           .knowsCopyOn("b")
           .runsOn("a");
 
+  private String silentHost = "";
+
   private boolean joins(String host, long usedMiB, long vacantSeconds) {
+    Roster roster = new Roster("ra", "", List.of(), false, Roster.Second.POSSIBLE, "", silentHost);
     return new Placement(
                 at.fleet(),
                 at.machine(),
                 Situation.here(host),
-                Optional.of(at.status(ReplicaState.UNPROTECTED)),
+                Optional.of(at.status(ReplicaState.UNPROTECTED, roster)),
                 Duration.ofSeconds(vacantSeconds),
                 usedMiB << 20,
                 false,
@@ -52,6 +56,22 @@ class ReturningHostTest {
       long usedMiB, long seconds, boolean joins) {
     assertThat(joins("c", usedMiB, seconds)).isEqualTo(joins);
     assertThat(joins("b", usedMiB, 0)).isTrue();
+  }
+
+  @Test
+  void hostThatHasFallenSilentJoinsOnlyAfterTheSpare() {
+    silentHost = "b";
+    assertThat(joins("c", 400, 0)).isTrue();
+    assertThat(joins("b", 400, 9)).isFalse();
+    assertThat(joins("b", 400, 10)).isTrue();
+  }
+
+  @Test
+  void hostThatHasFallenSilentJoinsAtOnceWithALargeCopyOrWithoutASpare() {
+    silentHost = "b";
+    assertThat(joins("b", 3000, 0)).isTrue();
+    at.drains("c");
+    assertThat(joins("b", 400, 0)).isTrue();
   }
 
   @Test
