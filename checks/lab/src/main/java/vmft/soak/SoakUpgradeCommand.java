@@ -39,7 +39,7 @@ import vmft.picture.PictureData.Check;
       "",
       "Run it as root, in a lab:",
       "  tools/lab up --fast ${vmft} soak upgrade 8ae2b1e2 --detach",
-      "  tools/lab up --fast ${vmft} soak upgrade de3c8ab0"
+      "  tools/lab up --fast ${vmft} soak upgrade 5d9c6994"
     })
 public final class SoakUpgradeCommand extends Demo {
   private static final int DISK_MIB = 256;

@@ -13,7 +13,6 @@ public enum Waiver {
   UNRECORDED_COPY,
   NEW_ARBITER,
   CHOSEN_COPY,
-  REMOVAL_RACE,
   CANNOT_SAVE,
   DAMAGED_STORE,
 
@@ -21,10 +20,8 @@ public enum Waiver {
   POWERED_OFF,
   ONLY_IN_MEMORY,
   FILES_LOST,
-  INTERRUPTED_BOOT,
   GUEST_ELSEWHERE,
   WITNESS,
-  SHARED_PORT,
   NOT_DETACHED,
 
   // Status may be wrong.

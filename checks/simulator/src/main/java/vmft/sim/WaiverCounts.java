@@ -50,7 +50,6 @@ public final class WaiverCounts {
             case CHOSEN_COPY -> 20;
             case NEW_ARBITER -> 17;
             case ONLY_IN_MEMORY -> 16;
-            case SHARED_PORT -> 8.5;
             case FILES_LOST -> 4.5;
             case NOT_DETACHED, STALE_STATUS -> 3.5;
             case POWERED_OFF, RESTORED_COPY -> 2.2;
@@ -62,7 +61,7 @@ public final class WaiverCounts {
             case NEW_ARBITER, DAMAGED_STORE -> 9.5;
             case STALE_STATUS, ONLY_IN_MEMORY -> 4.2;
             case FILES_LOST, RESTORED_COPY -> 2.5;
-            case SHARED_PORT, NOT_DETACHED -> 1.5;
+            case NOT_DETACHED -> 1.5;
             default -> RARE_PERCENT;
           };
       case VOLUMES -> waiver == Waiver.HOT_ZONE ? 20 : RARE_PERCENT;

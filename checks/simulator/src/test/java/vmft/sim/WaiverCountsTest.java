@@ -12,7 +12,7 @@ class WaiverCountsTest {
   private static List<Waiver> excessive(int waived, int seeds) {
     WaiverCounts counts = new WaiverCounts(WaiverCounts.Kind.FLEET);
     for (int seed = 0; seed < seeds; seed++) {
-      Set<Waiver> waivers = seed < waived ? Set.of(Waiver.REMOVAL_RACE) : Set.of();
+      Set<Waiver> waivers = seed < waived ? Set.of(Waiver.CANNOT_SAVE) : Set.of();
       counts.add(new Report(seed, Optional.empty(), 0, Map.of(), waivers, List.of(), ""));
     }
     return counts.excessive();
@@ -21,7 +21,7 @@ class WaiverCountsTest {
   @Test
   void rareWaiverThatBecomesCommonIsExcessive() {
     assertThat(excessive(10, 100_000)).isEmpty();
-    assertThat(excessive(1_000, 100_000)).containsExactly(Waiver.REMOVAL_RACE);
+    assertThat(excessive(1_000, 100_000)).containsExactly(Waiver.CANNOT_SAVE);
   }
 
   @Test

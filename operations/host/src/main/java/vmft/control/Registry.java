@@ -238,7 +238,7 @@ public final class Registry implements AutoCloseable {
    */
   public Verdict attempt(Write write, Duration timeout) {
     return arbiter
-        .testAndSet(write.term(), write.text(), write.conditions(), timeout)
+        .commit(write.transaction(), timeout)
         .toCompletableFuture()
         .join(); // the verdict comes soon after the timeout at the latest
   }

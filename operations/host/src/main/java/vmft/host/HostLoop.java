@@ -222,7 +222,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
         files.map(ChannelServer::port).orElse(0),
         HostNetwork.mayShareCard() ? OwnAddress.Support.YES : OwnAddress.Support.LACKS_RIGHTS,
         arbiter.hasClone(),
-        AMD64);
+        AMD64,
+        true);
   }
 
   private synchronized long setAside() {

@@ -6,15 +6,19 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import vmft.core.MachineId;
 import vmft.core.MachineId.Reader;
 import vmft.core.Term;
+import vmft.tas.Condition;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.Texts;
+import vmft.tas.Transaction;
 
 /**
  * An entry of the Raft log. Encoded big-endian as
@@ -23,16 +27,27 @@ import vmft.tas.Texts;
  * command:  version u8 = 1 | kind u8 = 1 or 2 | claim
  *           version u8 = 1 | kind u8 = 3 | machine name | most u16
  *           version u8 = 1 | kind u8 = 4 | count u8 | count × digest
+ *           version u8 = 1 | kind u8 = 5 | count u8 | count × claim | conditions
  * claim:    machine name | number of the term - 1, i64 | claimant name
+ * conditions: count u8 | count × (machine name | term i64 | seconds u16)
  * name:     length u8 | UTF-8
  * </pre>
  *
- * A client's request is a command, followed by the key of its machine (16 bytes; zeros if there is
- * none). The leader checks the key, and the log does not contain it.
+ * A client's request is a command, followed by the key of each claim's machine (16 bytes; zeros if
+ * there is none). The leader checks the keys, and the log does not contain them.
+ *
+ * <p>A request for one claim with conditions has the form that a leader of release 1.3 knows:
+ *
+ * <pre>
+ * version u8 = 2 | conditions | request for the plain claim
+ * </pre>
  */
 sealed interface Command {
   byte VERSION = 1;
+  byte CONDITIONAL_REQUEST = 2;
   int MAX_NAME_BYTES = 255;
+
+  /** The size of the longest command with one claim. A condition is shorter. */
   int MAX_BYTES = 2 + 2 * (1 + MAX_NAME_BYTES) + Long.BYTES;
 
   /** Claims a term, which is won unless another claimant has it. */
@@ -42,6 +57,25 @@ sealed interface Command {
     Set(Term term, String claimant) {
       this(new Claim(term, claimant));
     }
+  }
+
+  /** Applies a {@link Transaction} that is not plain. Release 1.3 lacks this kind. */
+  record Commit(Transaction transaction) implements Command {
+    static final byte KIND = 5;
+  }
+
+  /** Returns the command for a transaction, which is a {@link Set} if possible. */
+  static Command of(Transaction transaction) {
+    return transaction.isPlain() ? new Set(transaction.first()) : new Commit(transaction);
+  }
+
+  /** The claims that this command makes; empty if it makes none. */
+  default Optional<Transaction> asTransaction() {
+    return switch (this) {
+      case Set(Claim claim) -> Optional.of(Transaction.of(claim));
+      case Commit(Transaction transaction) -> Optional.of(transaction);
+      case Probe _, Read _, Free _ -> Optional.empty();
+    };
   }
 
   /**
@@ -126,25 +160,53 @@ sealed interface Command {
    * @throws IllegalArgumentException if a name is too long, or empty but in a claim
    */
   default byte[] encode() {
-    ByteBuffer out = ByteBuffer.allocate(MAX_BYTES).put(VERSION);
-    if (this instanceof Read read) {
-      putName(out.put(Read.KIND), "machine", read.from, 0);
-      out.putShort((short) read.most);
-    } else if (this instanceof Free free) {
-      out.put(Free.KIND).put((byte) free.digests.size());
-      free.digests.forEach(digest -> out.put(HexFormat.of().parseHex(digest)));
-    } else {
-      Claim claim = this instanceof Probe probe ? probe.claim : ((Set) this).claim;
-      out.put(this instanceof Probe ? Probe.KIND : Set.KIND);
-      putName(out, "machine", machine().name(), 1);
-      putName(out.putLong(claim.term().number() - 1), "claimant", claim.claimant(), 1);
+    int parts = this instanceof Commit ? Transaction.MAX_CLAIMS + Condition.MAX_PER_CLAIM : 1;
+    ByteBuffer out = ByteBuffer.allocate(parts * MAX_BYTES).put(VERSION);
+    switch (this) {
+      case Set(Claim claim) -> putClaim(out.put(Set.KIND), claim);
+      case Probe(Claim claim) -> putClaim(out.put(Probe.KIND), claim);
+      case Read(String from, int most) -> {
+        putName(out.put(Read.KIND), "machine", from, 0);
+        out.putShort((short) most);
+      }
+      case Free(List<String> digests) -> {
+        out.put(Free.KIND).put((byte) digests.size());
+        digests.forEach(digest -> out.put(HexFormat.of().parseHex(digest)));
+      }
+      case Commit(Transaction(List<Claim> claims, List<Condition> conditions)) -> {
+        out.put(Commit.KIND).put((byte) claims.size());
+        claims.forEach(claim -> putClaim(out, claim));
+        putConditions(out, conditions);
+      }
     }
     return Arrays.copyOf(out.array(), out.position());
+  }
+
+  private static void putClaim(ByteBuffer out, Claim claim) {
+    putName(out, "machine", claim.term().machine().name(), 1);
+    putName(out.putLong(claim.term().number() - 1), "claimant", claim.claimant(), 1);
+  }
+
+  private static void putConditions(ByteBuffer out, List<Condition> conditions) {
+    out.put((byte) conditions.size());
+    for (Condition condition : conditions) {
+      putName(out, "machine", condition.machine(), 1);
+      out.putLong(condition.term()).putShort((short) condition.silence().toSeconds());
+    }
   }
 
   /** Any bytes decode to a command that encodes to the same bytes, or cause an exception. */
   static Command decode(byte[] bytes) throws MalformedCommandException {
     ByteBuffer in = ByteBuffer.wrap(bytes);
+    Command command = get(in);
+    if (in.hasRemaining()) {
+      throw new MalformedCommandException(
+          "expected the end of the command, found " + in.remaining() + " more bytes");
+    }
+    return command;
+  }
+
+  private static Command get(ByteBuffer in) throws MalformedCommandException {
     try {
       byte version = in.get();
       if (version != VERSION) {
@@ -152,23 +214,51 @@ sealed interface Command {
             "expected command version " + VERSION + ", found " + version);
       }
       byte kind = in.get();
-      Command command =
-          switch (kind) {
-            case Set.KIND -> new Set(getClaim(in));
-            case Probe.KIND -> new Probe(getClaim(in));
-            case Read.KIND -> getRead(in);
-            case Free.KIND -> getFree(in);
-            default ->
-                throw new MalformedCommandException("expected command kind 1 to 4, found " + kind);
-          };
-      if (in.hasRemaining()) {
-        throw new MalformedCommandException(
-            "expected the end of the command, found " + in.remaining() + " more bytes");
-      }
-      return command;
+      return switch (kind) {
+        case Set.KIND -> new Set(getClaim(in));
+        case Probe.KIND -> new Probe(getClaim(in));
+        case Read.KIND -> getRead(in);
+        case Free.KIND -> getFree(in);
+        case Commit.KIND -> getCommit(in);
+        default ->
+            throw new MalformedCommandException("expected command kind 1 to 5, found " + kind);
+      };
     } catch (BufferUnderflowException e) {
       throw new MalformedCommandException(
-          "expected a whole command, found its first " + bytes.length + " bytes");
+          "expected a whole command, found its first " + in.limit() + " bytes");
+    }
+  }
+
+  private static Commit getCommit(ByteBuffer in) throws MalformedCommandException {
+    List<Claim> claims = new ArrayList<>();
+    for (int left = Byte.toUnsignedInt(in.get()); left > 0; left--) {
+      claims.add(getClaim(in));
+    }
+    try {
+      return new Commit(new Transaction(claims, getConditions(in)));
+    } catch (IllegalArgumentException e) {
+      throw new MalformedCommandException(e.getMessage());
+    }
+  }
+
+  private static List<Condition> getConditions(ByteBuffer in) throws MalformedCommandException {
+    try {
+      int count = Byte.toUnsignedInt(in.get());
+      if (count > Condition.MAX_PER_CLAIM) {
+        throw new MalformedCommandException(
+            "expected at most " + Condition.MAX_PER_CLAIM + " conditions, found " + count);
+      }
+      List<Condition> conditions = new ArrayList<>();
+      while (conditions.size() < count) {
+        conditions.add(
+            new Condition(
+                getName(in, "machine", 1),
+                in.getLong(),
+                Duration.ofSeconds(Short.toUnsignedInt(in.getShort()))));
+      }
+      return conditions;
+    } catch (BufferUnderflowException e) {
+      throw new MalformedCommandException("expected whole conditions, found their beginning");
     }
   }
 
@@ -207,36 +297,61 @@ sealed interface Command {
   }
 
   default byte[] encodeRequest() {
-    byte[] command = encode();
-    return ByteBuffer.allocate(command.length + MachineId.KEY_BYTES)
-        .put(command)
-        .put(machine().keyFor(Reader.ARBITER))
-        .array();
+    ByteBuffer out;
+    if (this instanceof Commit(Transaction single) && single.claims().size() == 1) {
+      out = ByteBuffer.allocate((single.conditions().size() + 2) * MAX_BYTES);
+      putConditions(out.put(CONDITIONAL_REQUEST), single.conditions());
+      out.put(new Set(single.first()).encode());
+    } else {
+      byte[] command = encode();
+      out = ByteBuffer.allocate(command.length + machines().size() * MachineId.KEY_BYTES);
+      out.put(command);
+    }
+    for (MachineId machine : machines()) {
+      out.put(machine.keyFor(Reader.ARBITER));
+    }
+    return Arrays.copyOf(out.array(), out.position());
   }
 
   /**
    * @throws SecurityException if the client claims a term of a machine whose key it does not have
    */
   static Command decodeRequest(byte[] request) throws MalformedCommandException {
-    int length = request.length - MachineId.KEY_BYTES;
-    if (length < 0) {
-      throw new MalformedCommandException(
-          "expected a command and a key, found " + request.length + " bytes");
-    }
-    Command command = decode(Arrays.copyOf(request, length));
+    ByteBuffer in = ByteBuffer.wrap(request);
+    List<Condition> conditions =
+        request.length > 0 && request[0] == CONDITIONAL_REQUEST
+            ? getConditions(in.position(1))
+            : List.of();
+    Command command = get(in);
     if (command instanceof Free) {
       throw new MalformedCommandException("only the leader frees texts");
     }
-    byte[] key = Arrays.copyOfRange(request, length, request.length);
-    MachineId.verified(command.machine().name(), key, Reader.ARBITER);
-    return command;
+    if (in.remaining() != command.machines().size() * MachineId.KEY_BYTES) {
+      throw new MalformedCommandException(
+          "expected a command and a key for each claim, found " + request.length + " bytes");
+    }
+    byte[] key = new byte[MachineId.KEY_BYTES];
+    for (MachineId machine : command.machines()) {
+      in.get(key);
+      MachineId.verified(machine.name(), key, Reader.ARBITER);
+    }
+    if (conditions.isEmpty()) {
+      return command;
+    }
+    if (command instanceof Set(Claim claim)) {
+      return new Commit(new Transaction(List.of(claim), conditions));
+    }
+    throw new MalformedCommandException("expected one claim after the conditions");
   }
 
-  /** Whose key the client needs. Everyone may read. */
-  private MachineId machine() {
-    return this instanceof Set set
-        ? set.claim.term().machine()
-        : this instanceof Probe probe ? probe.claim.term().machine() : MachineId.of("");
+  /** Whose keys the client needs. Everyone may read. */
+  private List<MachineId> machines() {
+    return switch (this) {
+      case Set(Claim claim) -> List.of(claim.term().machine());
+      case Probe(Claim claim) -> List.of(claim.term().machine());
+      case Commit(Transaction all) -> all.claims().stream().map(it -> it.term().machine()).toList();
+      case Read _, Free _ -> List.of(MachineId.of(""));
+    };
   }
 
   static void putName(ByteBuffer out, String what, String name, int least) {

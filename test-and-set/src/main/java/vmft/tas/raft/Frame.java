@@ -49,7 +49,7 @@ record Frame(int id, byte code, UUID group, byte[] body) {
 
   static final UUID NO_GROUP = new UUID(0, 0);
 
-  /** A claim with all its conditions has less than 3 KiB. */
+  /** A transaction with all its conditions has less than 5 KiB. */
   static final int MAX_REQUEST_BYTES = 64 << 10;
 
   /** {@link Command.Read#MAX} claims and the times of a full table have about half of it. */
@@ -62,7 +62,7 @@ record Frame(int id, byte code, UUID group, byte[] body) {
     /** Asks only for the server's Raft group. */
     static final byte GROUP = 1;
 
-    /** A {@link Command} or a {@link ConditionalClaim}, for the leader. */
+    /** A {@link Command}, for the leader. */
     static final byte COMMAND = 2;
 
     /** The question for a {@link Standing}. */

@@ -4,15 +4,11 @@ import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.exceptions.RaftException;
-import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.util.function.CheckedSupplier;
-import org.slf4j.LoggerFactory;
-import vmft.tas.Condition;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tls.TlsSettings;
 
@@ -44,21 +40,8 @@ final class OldServers implements AutoCloseable {
     return translate(() -> client().raftGroupOf(server).getUuid());
   }
 
-  /** A leader that cannot check conditions gets the plain claim. */
-  ByteBuffer execute(Member server, UUID raftGroup, List<Condition> conditions, byte[] request)
-      throws IOException {
-    RaftGroupId id = RaftGroupId.valueOf(raftGroup);
-    return translate(() -> {
-      if (!conditions.isEmpty()) {
-        try {
-          return client().execute(server, id, new ConditionalClaim(conditions, request).encode());
-        } catch (StateMachineException e) {
-          LoggerFactory.getLogger(OldServers.class)
-              .info("{} cannot check conditions: {}", server, e.getMessage());
-        }
-      }
-      return client().execute(server, id, request);
-    });
+  ByteBuffer execute(Member server, UUID raftGroup, byte[] request) throws IOException {
+    return translate(() -> client().execute(server, RaftGroupId.valueOf(raftGroup), request));
   }
 
   Optional<Standing> standing(Member server, UUID raftGroup) throws IOException {

@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
 import vmft.core.Term;
-import vmft.tas.Condition;
 import vmft.tas.Reached;
 import vmft.tas.TestAndSet;
+import vmft.tas.Transaction;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.Command.Reply;
@@ -159,22 +159,18 @@ public final class RaftTestAndSet implements TestAndSet {
 
   @Override
   public CompletionStage<Verdict> testAndSet(Term term, String claimant, Duration timeout) {
-    return testAndSet(term, claimant, List.of(), timeout);
+    return commit(Transaction.of(new Claim(term, claimant)), timeout);
   }
 
-  /**
-   * Claims a term only if some conditions hold; otherwise the verdict is {@code LOST}. A leader of
-   * an older release cannot check them, and gets the plain claim.
-   */
-  public CompletionStage<Verdict> testAndSet(
-      Term term, String claimant, List<Condition> conditions, Duration timeout) {
-    byte[] claim = new Command.Set(term, claimant).encodeRequest();
+  /** Like {@link #testAndSet}. The verdict is also {@code LOST} if a condition does not hold. */
+  public CompletionStage<Verdict> commit(Transaction transaction, Duration timeout) {
+    byte[] claim = Command.of(transaction).encodeRequest();
     Question<Verdict> question =
         (member, group) ->
-            home.termsAreVoid() || execute(member, group, conditions, claim).reply() != Reply.WON
+            home.termsAreVoid() || execute(member, group, claim).reply() != Reply.WON
                 ? Verdict.LOST
                 : Verdict.WON;
-    return send(term, question, Pace.URGENT, timeout)
+    return send(transaction.first().term(), question, Pace.URGENT, timeout)
         .thenApply(verdict -> verdict.orElse(Verdict.UNKNOWN))
         .minimalCompletionStage();
   }
@@ -214,7 +210,7 @@ public final class RaftTestAndSet implements TestAndSet {
     for (String first = from; ; first = nameOf(claims.removeLast())) {
       byte[] read = new Command.Read(first, atOnce).encodeRequest();
       List<Winner> next =
-          execute(member, group, List.of(), read).claims().stream()
+          execute(member, group, read).claims().stream()
               .filter(it -> nameOf(it).compareTo(end) < 0)
               .toList();
       claims.addAll(next);
@@ -224,15 +220,14 @@ public final class RaftTestAndSet implements TestAndSet {
     }
   }
 
-  private Answer execute(Member member, UUID group, List<Condition> conditions, byte[] request)
-      throws IOException {
-    Answer answer = decode(replicas.execute(member, group, conditions, request));
+  private Answer execute(Member member, UUID group, byte[] request) throws IOException {
+    Answer answer = decode(replicas.execute(member, group, request));
     home.onAnswer(group);
     return answer;
   }
 
   private CompletableFuture<Boolean> probe(Pace pace, Duration timeout) {
-    return send("probe", (member, group) -> execute(member, group, List.of(), probe), pace, timeout)
+    return send("probe", (member, group) -> execute(member, group, probe), pace, timeout)
         .thenApply(Optional::isPresent);
   }
 

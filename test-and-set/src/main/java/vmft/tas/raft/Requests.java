@@ -167,7 +167,7 @@ final class Requests implements AutoCloseable {
   private CompletionStage<byte[]> execute(Division own, byte[] request)
       throws IOException, MalformedCommandException {
     requireLead(own);
-    Command command = Command.decodeRequest(ConditionalClaim.decode(request).request());
+    Command command = Command.decodeRequest(request);
     if (command instanceof Command.Probe) {
       return confirm(own, Optional.empty())
           .thenCompose(leads -> leads ? done(Reply.ALIVE.bytes()) : log(own, request));

@@ -9,7 +9,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -19,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import vmft.core.Daemon;
-import vmft.tas.Condition;
 import vmft.tas.Reached;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Command.MalformedCommandException;
@@ -110,24 +108,19 @@ final class Servers implements AutoCloseable {
             connection -> ask(server, connection, Kind.GROUP, Frame.NO_GROUP, new byte[0]),
             ratis ->
                 ratis.execute(
-                    server,
-                    ratis.raftGroupOf(server),
-                    List.of(),
-                    Command.Probe.create().encodeRequest()));
+                    server, ratis.raftGroupOf(server), Command.Probe.create().encodeRequest()));
   }
 
   /**
    * @param request see {@link Command#encodeRequest}
    * @return a {@link Command.Reply} and what belongs to it
    */
-  ByteBuffer execute(Member server, UUID raftGroup, List<Condition> conditions, byte[] request)
-      throws IOException {
-    byte[] body = new ConditionalClaim(conditions, request).encode();
+  ByteBuffer execute(Member server, UUID raftGroup, byte[] request) throws IOException {
     return call(
         server,
         connection ->
-            ByteBuffer.wrap(ask(server, connection, Kind.COMMAND, raftGroup, body).body()),
-        ratis -> ratis.execute(server, raftGroup, conditions, request));
+            ByteBuffer.wrap(ask(server, connection, Kind.COMMAND, raftGroup, request).body()),
+        ratis -> ratis.execute(server, raftGroup, request));
   }
 
   /**

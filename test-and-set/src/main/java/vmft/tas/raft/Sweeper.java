@@ -18,8 +18,10 @@ import vmft.tls.TlsSettings;
  * periodically.
  *
  * <p>Servers of the fourth preview and earlier skip {@link Command.Free}, and would have less room
- * than the others. So the leader frees nothing until every member has said that it is newer. Each
- * member then takes a snapshot, from which an earlier release would continue.
+ * than the others. So the leader frees nothing until every member has said that it is newer.
+ *
+ * <p>Each member takes a snapshot after such an entry, and after a {@link Command.Commit}. An
+ * earlier release would continue from that snapshot.
  */
 final class Sweeper {
   private static final int SWEEPS_PER_GRACE = 2;
@@ -51,7 +53,7 @@ final class Sweeper {
         sweptAt = System.nanoTime();
         sweep(own, group, machine);
       }
-      if (machine.hasFreedSinceSnapshot()) {
+      if (machine.needsSnapshot()) {
         long timeout = Membership.ANSWER_TIMEOUT.toMillis();
         var unused =
             server.snapshotManagement(

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -30,7 +31,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
 import vmft.core.DurableFile;
-import vmft.tas.TestAndSet.Claim;
+import vmft.tas.Transaction;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.Command.Reply;
 
@@ -49,7 +50,9 @@ final class TermStateMachine extends BaseStateMachine {
   private final Watchers watchers = new Watchers();
   private volatile TermTable table = new TermTable();
   private volatile boolean leaderKnown;
-  private volatile boolean freedSinceSnapshot;
+
+  /** Whether an entry that earlier releases skip is newer than the last snapshot. */
+  private volatile boolean needsSnapshot;
 
   /**
    * The latest snapshot, or null if there is none. The storage would list its folder for each entry
@@ -109,18 +112,28 @@ final class TermStateMachine extends BaseStateMachine {
     }
   }
 
+  private List<String> members() throws IOException {
+    return getServer().join().getDivision(getGroupId()).getRaftConf().getAllPeers().stream()
+        .map(peer -> peer.getId().toString())
+        .toList();
+  }
+
   /**
-   * The log entry for a request. A claim whose conditions do not hold becomes a probe: it does not
+   * The log entry for a request. A claim that the table does not admit becomes a probe: it does not
    * win, and a deposed leader cannot say so.
    */
-  Command admitted(byte[] bytes) throws MalformedCommandException {
-    ConditionalClaim request = ConditionalClaim.decode(bytes);
-    Command command = Command.decodeRequest(request.request());
-    return command instanceof Command.Set set
-            && !(table.admits(set.claim().term(), request.conditions())
-                && table.admitsText(set.claim()))
-        ? new Command.Probe(set.claim())
-        : command;
+  private Command admitted(byte[] bytes) throws IOException, MalformedCommandException {
+    Command command = Command.decodeRequest(bytes);
+    List<String> members = command instanceof Command.Commit ? members() : List.of();
+    return command
+        .asTransaction()
+        .map(request ->
+            table
+                .admit(request, members)
+                .filter(entry -> entry.claims().stream().allMatch(table::admitsText))
+                .map(Command::of)
+                .orElseGet(() -> new Command.Probe(request.first())))
+        .orElse(command);
   }
 
   @Override
@@ -145,31 +158,22 @@ final class TermStateMachine extends BaseStateMachine {
       if (command instanceof Command.Read read) {
         return asked ? table.answer(read) : Reply.REFUSED.bytes();
       }
-      if (command instanceof Command.Set set) {
-        return claim(set.claim()).bytes();
-      }
       if (command instanceof Command.Free free) {
         table.free(free.digests());
-        freedSinceSnapshot = true;
       }
-      return Reply.ALIVE.bytes();
+      needsSnapshot |= command instanceof Command.Free || command instanceof Command.Commit;
+      return command.asTransaction().map(this::commit).orElse(Reply.ALIVE).bytes();
     } catch (MalformedCommandException e) {
       return Reply.REFUSED.bytes();
     }
   }
 
-  private Reply claim(Claim claim) {
-    boolean repeats = table.hasWon(claim);
-    Reply reply =
-        switch (table.claim(claim.term(), claim.claimant())) {
-          case WON -> Reply.WON;
-          case LOST -> Reply.LOST;
-          case UNKNOWN -> Reply.FULL;
-        };
-    if (reply == Reply.WON && !repeats) {
-      watchers.onNewClaim(claim.term().machine().name());
-    }
-    return reply;
+  private Reply commit(Transaction entry) {
+    return switch (table.apply(entry, it -> watchers.onNewClaim(it.term().machine().name()))) {
+      case WON -> Reply.WON;
+      case LOST -> Reply.LOST;
+      case UNKNOWN -> Reply.FULL;
+    };
   }
 
   /** See {@link Watchers#await}. */
@@ -191,8 +195,8 @@ final class TermStateMachine extends BaseStateMachine {
     return table;
   }
 
-  boolean hasFreedSinceSnapshot() {
-    return freedSinceSnapshot;
+  boolean needsSnapshot() {
+    return needsSnapshot;
   }
 
   /**
@@ -217,8 +221,9 @@ final class TermStateMachine extends BaseStateMachine {
   private static boolean claimsMachine(LogEntryProto entry) {
     try {
       return Command.decode(entry.getStateMachineLogEntry().getLogData().toByteArray())
-              instanceof Command.Set set
-          && TermTable.isMachine(set.claim().term().machine().name());
+          .asTransaction()
+          .filter(it -> TermTable.isMachine(it.first().term().machine().name()))
+          .isPresent();
     } catch (MalformedCommandException e) {
       return false;
     }
@@ -241,7 +246,7 @@ final class TermStateMachine extends BaseStateMachine {
     table.save(file);
     FileInfo info = new FileInfo(file, MD5FileUtil.computeAndSaveMd5ForFile(file.toFile()));
     latest = storage.updateLatestSnapshot(new SingleFileSnapshotInfo(info, applied));
-    freedSinceSnapshot = false;
+    needsSnapshot = false;
     return applied.getIndex();
   }
 

@@ -7,27 +7,32 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import vmft.core.Checksum;
 import vmft.core.DurableFile;
+import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.tas.Condition;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.TestAndSet.Winner;
 import vmft.tas.Texts;
+import vmft.tas.Transaction;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.Command.Read;
 import vmft.tas.raft.Command.Reply;
@@ -44,6 +49,9 @@ import vmft.tas.raft.Command.Reply;
  * </pre>
  */
 public final class TermTable {
+  /** The key of a host's record is this prefix, the host's name and a hash. */
+  public static final String HOST_PREFIX = "~host/";
+
   private static final int MAGIC = 0x56464c47;
   private static final short VERSION = 1;
   private static final int SNAPSHOT_HEADER_BYTES = Integer.BYTES + Short.BYTES + Integer.BYTES;
@@ -167,12 +175,64 @@ public final class TermTable {
   }
 
   /**
-   * Whether a claim may enter the log. One for a term that has a winner always may: it is a retry,
-   * or it loses anyway.
+   * The leader's step: returns the log entry for a request, or empty if the request loses. Each
+   * server measures silence with its own clock, so only the leader checks that. All servers check
+   * the terms again when they {@link #apply} the entry.
+   *
+   * <p>While a member runs release 1.3, the entry is a plain claim, and several claims lose. So an
+   * entry that is still on its way into the log can overtake the leader's check.
+   *
+   * @param members the names of the hosts that receive the log
    */
-  public synchronized boolean admits(Term term, List<Condition> conditions) {
-    return newestTerm(term.machine().name()) >= term.number()
-        || conditions.stream().allMatch(this::holds);
+  public synchronized Optional<Transaction> admit(Transaction request, Collection<String> members) {
+    Transaction plain = Transaction.of(request.first());
+    if (request.isPlain() || isDecided(request.first())) {
+      return Optional.of(plain);
+    }
+    if (!request.conditions().stream().allMatch(it -> isUnchanged(it) && isSilent(it))) {
+      return Optional.empty();
+    }
+    return members.stream().anyMatch(this::skipsTransactions)
+        ? Optional.of(plain).filter(it -> request.claims().size() == 1)
+        : Optional.of(request);
+  }
+
+  private boolean skipsTransactions(String host) {
+    String key = HOST_PREFIX + host;
+    return winners.subMap(key, key + ".").values().stream()
+        .filter(it -> MachineId.displayName(it.term().machine().name()).equals(key))
+        .anyMatch(it -> !it.claimant().contains(";" + Transaction.SUPPORT + "="));
+  }
+
+  /**
+   * Applies a log entry. The result depends only on the log.
+   *
+   * @param onWon receives each claim that wins for the first time, after all have been made
+   * @return as {@link #claim}
+   */
+  public Verdict apply(Transaction entry, Consumer<Claim> onWon) {
+    synchronized (this) {
+      if (isDecided(entry.first())) {
+        return claim(entry.first().term(), entry.first().claimant());
+      }
+      if (entry.claims().stream().anyMatch(this::isDecided)
+          || !entry.conditions().stream().allMatch(this::isUnchanged)) {
+        return Verdict.LOST;
+      }
+      long added =
+          entry.claims().stream().filter(it -> newestTerm(it.term().machine().name()) == 0).count();
+      if (winners.size() + added > MAX_MACHINES) {
+        return Verdict.UNKNOWN;
+      }
+      entry.claims().forEach(it -> claim(it.term(), it.claimant()));
+    }
+    entry.claims().forEach(onWon);
+    return Verdict.WON;
+  }
+
+  /** Whether a claim's term has a winner, so that the claim is a retry or loses. */
+  private boolean isDecided(Claim claim) {
+    return newestTerm(claim.term().machine().name()) >= claim.term().number();
   }
 
   /**
@@ -181,7 +241,7 @@ public final class TermTable {
    */
   synchronized boolean admitsText(Claim claim) {
     String digest = Texts.namedBy(claim.claimant()).orElse(null);
-    if (digest == null || newestTerm(claim.term().machine().name()) >= claim.term().number()) {
+    if (digest == null || isDecided(claim)) {
       return true;
     }
     touchText(digest);
@@ -248,12 +308,15 @@ public final class TermTable {
     parts(digest).keySet().forEach(this::touch);
   }
 
-  private boolean holds(Condition condition) {
-    long newest = newestTerm(condition.machine());
-    return newest == 0
-        || newest < condition.term()
-        || (newest == condition.term()
-            && silenceSeconds(winners.get(condition.machine())) >= condition.silence().toSeconds());
+  private boolean isUnchanged(Condition condition) {
+    return newestTerm(condition.machine()) <= Math.max(0, condition.term());
+  }
+
+  private boolean isSilent(Condition condition) {
+    Claim newest = winners.get(condition.machine());
+    return newest == null
+        || newest.term().number() < condition.term()
+        || silenceSeconds(newest) >= condition.silence().toSeconds();
   }
 
   private long newestTerm(String machine) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -24,8 +25,10 @@ import org.apache.ratis.thirdparty.io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.api.Test;
 import vmft.core.Checksum;
 import vmft.core.Term;
+import vmft.tas.Condition;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Verdict;
+import vmft.tas.Transaction;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.testing.FuzzTarget;
 import vmft.testing.Fuzzing;
@@ -62,6 +65,10 @@ final class ArbiterFuzzTest implements FuzzTarget {
             new Command.Set(new Term("m", 1), "b"),
             new Command.Probe(new Claim(new Term("m", 2), "b")),
             new Command.Set(new Term("m", 2), "b"),
+            new Command.Commit(
+                new Transaction(
+                    List.of(new Claim(new Term("n", 1), "a"), new Claim(new Term("m", 3), "a")),
+                    List.of(Condition.unchanged("m", 2)))),
             read)) {
       claims.pick(0).bytes(command.encodeRequest()).pick(1);
     }
@@ -185,9 +192,13 @@ final class ArbiterFuzzTest implements FuzzTarget {
       byte[] answer = table.answer(read);
       int claims = TermTable.decodeAnswer(ByteBuffer.wrap(answer).position(1)).size();
       check(claims <= read.most(), "claims=%d most=%d", claims, read.most());
-    } else if (command instanceof Command.Set set) {
-      Claim claim = set.claim();
-      if (table.claim(claim.term(), claim.claimant()) == Verdict.WON) {
+    } else if (command.asTransaction().isPresent()) {
+      Transaction entry = command.asTransaction().get();
+      List<Claim> won = new ArrayList<>();
+      if (table.apply(entry, won::add) == Verdict.WON) {
+        won.add(entry.first());
+      }
+      for (Claim claim : won) {
         winners.putIfAbsent(claim.term(), claim.claimant());
         check(winners.get(claim.term()).equals(claim.claimant()), "two winners of %s", claim);
       }

@@ -49,7 +49,7 @@ class TermStateMachineTest {
 
     assertThat(refused.getException())
         .isInstanceOf(StateMachineException.class)
-        .hasMessageContaining("expected command kind 1 to 4, found 99");
+        .hasMessageContaining("expected command kind 1 to 5, found 99");
   }
 
   @Test

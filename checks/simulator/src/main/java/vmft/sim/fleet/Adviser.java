@@ -130,7 +130,8 @@ final class Adviser {
         await(this::isDown);
         waited = true;
       } else if (world.waives(
-          Waiver.SHARED_PORT, command.lastWords.matches(".*port \\d+ belongs to.*"))) {
+          Waiver.NEW_ARBITER,
+          world.mayMixUpPorts() && command.lastWords.matches(".*port \\d+ belongs to.*"))) {
         break; // only the operator knows which of the two machines matters
       } else {
         command.kill();
@@ -154,7 +155,7 @@ final class Adviser {
     }
     return truth.description.wanted() == Description.Wanted.RUNNING
         && truth.survivors().isEmpty()
-        && !inspector.sharesPort(truth.description.blueprint());
+        && !inspector.hasLostPort(truth.description.blueprint());
   }
 
   private boolean hasUsableCopy(Node node) {

@@ -101,7 +101,7 @@ public record ArbiterLoad(int machines, int hosts, long reads, long claims, long
     Description description = new Description(1, Description.Wanted.RUNNING, true, blueprint);
     Records records = world.arbiter.records;
     world.arbiter.store(blueprint);
-    Consumer<Write> commit = write -> world.arbiter.commit(write, key -> {});
+    Consumer<Write> commit = write -> world.arbiter.commit(write.transaction(), key -> {});
     commit.accept(records.describe(MachineRecord.unknown(name), description, Reliance.NOTHING));
     MachineRecord machine = MachineRecord.unclaimed(name, Optional.of(description));
     Fleet fleet = new Fleet(List.of(), Map.of(name, machine));

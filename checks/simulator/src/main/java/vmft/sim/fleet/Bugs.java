@@ -13,6 +13,14 @@ import vmft.sim.StoreBug;
 interface Bugs extends Decisions {
   Bugs NONE = new Bugs() {};
 
+  /** Hosts whose commands take two writes, as during an upgrade. */
+  class Release13 implements Bugs {
+    @Override
+    public boolean hasTransactions() {
+      return false;
+    }
+  }
+
   default Health health(MachineRecord machine, Health.Evidence seen) {
     return Health.of(machine, seen);
   }
@@ -35,6 +43,11 @@ interface Bugs extends Decisions {
   }
 
   default boolean locksAreExclusive() {
+    return true;
+  }
+
+  /** False for hosts of release 1.3. */
+  default boolean hasTransactions() {
     return true;
   }
 

@@ -28,13 +28,8 @@ record DiskSurvey(World world, Truth truth, Blueprint blueprint, Claims claims) 
       return Optional.of(Waiver.NEW_ARBITER);
     }
     // The hosts end a replacement by themselves.
-    if (!truth.description.replacing()) {
-      if (holder instanceof Holder.Off) {
-        return Optional.of(Waiver.POWERED_OFF);
-      }
-      if (holder instanceof Holder.Boot boot && boot.version() > truth.description.version()) {
-        return Optional.of(Waiver.INTERRUPTED_BOOT);
-      }
+    if (!truth.description.replacing() && holder instanceof Holder.Off) {
+      return Optional.of(Waiver.POWERED_OFF);
     }
     if (!truth.survivors().isEmpty() || hasNewestFiles()) {
       return Optional.empty();

@@ -143,7 +143,8 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
         node.witness ? 0 : 7500,
         OwnAddress.Support.YES,
         false,
-        HostFacts.Amd64.YES);
+        HostFacts.Amd64.YES,
+        world.bugs.hasTransactions());
   }
 
   @Override

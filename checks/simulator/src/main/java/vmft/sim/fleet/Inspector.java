@@ -162,8 +162,8 @@ final class Inspector {
 
   private Optional<String> notProtected(Truth truth, List<Waiver> applied) {
     Optional<Waiver> waiver =
-        sharesPort(truth.description.blueprint())
-            ? Optional.of(Waiver.SHARED_PORT)
+        hasLostPort(truth.description.blueprint())
+            ? Optional.of(Waiver.NEW_ARBITER)
             : new DiskSurvey(world, truth).excuseForStandstill();
     if (waiver.isPresent()) {
       applied.add(waiver.get());
@@ -208,7 +208,9 @@ final class Inspector {
         .anyMatch(it -> world.folder(it, truth.name).lives.containsKey(life));
   }
 
-  boolean sharesPort(Blueprint blueprint) {
-    return blueprint.ports().stream().anyMatch(port -> ownersOf(port).size() > 1);
+  /** Whether a second machine has one of these ports, for a reason that is a known limit. */
+  boolean hasLostPort(Blueprint blueprint) {
+    return world.mayMixUpPorts()
+        && blueprint.ports().stream().anyMatch(port -> ownersOf(port).size() > 1);
   }
 }

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -24,8 +25,10 @@ import vmft.host.records.HostFacts;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
 import vmft.host.records.Records.Write;
+import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.TestAndSet.Winner;
+import vmft.tas.Transaction;
 import vmft.tas.raft.TermTable;
 import vmft.tls.Hosts;
 
@@ -249,7 +252,8 @@ final class ModelArbiter {
     if (decoded == null) {
       Map<String, MachineRecord> machines = new TreeMap<>();
       parts.values().forEach(it -> machines.putAll(it.decoded.machines()));
-      decoded = new Fleet(parts.get(HOSTS).decoded.hosts(), machines);
+      Fleet shared = parts.get(HOSTS).decoded;
+      decoded = new Fleet(shared.hosts(), machines, shared.portsVersion());
     }
     return decoded;
   }
@@ -275,7 +279,10 @@ final class ModelArbiter {
       }
     }
     if (part.decoded == null || silences != part.silences) {
-      Records.Range keys = name.equals(HOSTS) ? Records.HOSTS : Records.of(name);
+      Records.Range keys =
+          name.equals(HOSTS)
+              ? new Records.Range(HOSTS, Records.EVERYTHING.end())
+              : Records.of(name);
       part.decoded = records.fleet(table.winners(keys.from(), keys.end()), members, blueprints);
       part.silences = silences;
       decoded = null;
@@ -286,7 +293,9 @@ final class ModelArbiter {
     int plus = key.indexOf('+');
     String name = key.startsWith(HOSTS) ? HOSTS : plus < 0 ? key : key.substring(0, plus);
     Part part = parts.computeIfAbsent(name, it -> new Part());
-    if (plus < 0 || key.contains("+backup") || key.endsWith("+vacancy")) {
+    if ((plus < 0 && !key.equals("~ports"))
+        || key.contains("+backup")
+        || key.endsWith("+vacancy")) {
       part.renewed.add(id);
     }
     part.decoded = null;
@@ -334,7 +343,7 @@ final class ModelArbiter {
     writer.hasClaimed = true;
     claims++;
     TermTable asked = table;
-    boolean admitted = table.admits(write.term(), write.conditions());
+    Optional<Transaction> entry = table.admit(write.transaction(), members());
     appliedAt = Math.max(appliedAt, world.now() + world.random.between(1, 20) * MILLISECOND);
     world.queue.at(
         appliedAt,
@@ -343,8 +352,8 @@ final class ModelArbiter {
             writer.after(retryPause(), retry);
             return;
           }
-          writer.wasOvertaken = admitted && !table.admits(write.term(), write.conditions());
-          Verdict verdict = admitted ? commit(write, key -> onWon(writer, key)) : Verdict.LOST;
+          Verdict verdict =
+              entry.map(it -> commit(it, key -> onWon(writer, key))).orElse(Verdict.LOST);
           if (world.random.chance(lostAnswers)) {
             writer.after(retryPause(), retry);
           } else {
@@ -365,20 +374,31 @@ final class ModelArbiter {
   /**
    * Applies an entry of the log.
    *
-   * @param effect receives the key if the claim wins for the first time
+   * @param effect receives the key of each claim that wins for the first time
    */
-  Verdict commit(Write write, Consumer<String> effect) {
-    Term term = write.term();
-    Verdict verdict = apply(term, write.text());
-    if (verdict == Verdict.WON && terms.getOrDefault(term.machine(), 0L) < term.number()) {
-      terms.put(term.machine(), term.number());
-      String key = MachineId.displayName(term.machine().name());
-      onChanged(term.machine(), key);
-      world.tell("arbiter", key, term.number(), write.text());
-      reportChange();
-      effect.accept(key);
+  Verdict commit(Transaction entry, Consumer<String> effect) {
+    List<Claim> won = new ArrayList<>();
+    Verdict verdict = table.apply(entry, won::add);
+    if (verdict == Verdict.WON) {
+      heardAt.put(entry.first().term().machine(), clock());
     }
+    List<String> keys = won.stream().map(this::onFirstWin).toList();
+    if (!keys.isEmpty()) {
+      reportChange();
+    }
+    keys.forEach(effect);
     return verdict;
+  }
+
+  /** Returns the claim's key. */
+  private String onFirstWin(Claim claim) {
+    Term term = claim.term();
+    heardAt.put(term.machine(), clock());
+    terms.put(term.machine(), term.number());
+    String key = MachineId.displayName(term.machine().name());
+    onChanged(term.machine(), key);
+    world.tell("arbiter", key, term.number(), claim.claimant());
+    return key;
   }
 
   private Verdict apply(Term term, String text) {

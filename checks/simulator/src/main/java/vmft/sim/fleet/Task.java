@@ -46,9 +46,6 @@ abstract class Task implements EventLoop, ClusterClient {
   /** Whether the arbiter has received a claim from it. */
   boolean hasClaimed;
 
-  /** Whether the conditions of its last claim have ceased to hold on its way into the log. */
-  boolean wasOvertaken;
-
   /** How many new records the arbiter had won at its last read. */
   long readRevision;
 

@@ -33,6 +33,7 @@ final class Truth {
       "the last copy of confirmed data is destroyed only by a command that names it";
   static final String FURTHER = "no start from an older copy while a further one answers";
   static final String RESTART = "no restart while a replica could continue";
+  static final String REMOVED = "a machine that is removed confirms no write";
   static final String ORDERLY = "an orderly stop loses no memory";
 
   /** A host that has been well for this long has had time to speak up: two renewals. */
@@ -65,9 +66,6 @@ final class Truth {
 
   /** The last write that a client was told of in this run of the guest. */
   private long memory;
-
-  /** The command whose boot is the newest term; null if there is none. */
-  private Task booter;
 
   private boolean saveRecorded;
 
@@ -104,8 +102,6 @@ final class Truth {
 
   /** A claim has won the next term. */
   void onTerm(Task writer, Holder claim) {
-    // Another command's boot may have come between the two writes of recover.
-    chosen |= writer instanceof CommandProcess typed && typed.recovers;
     switch (claim) {
       case Holder.Boot _ -> {
         if (writer instanceof CommandProcess command) {
@@ -141,7 +137,7 @@ final class Truth {
 
   /** Why the hosts may lack files through no fault of vmft. */
   Optional<Waiver> setback() {
-    return Optional.ofNullable(booter != null ? Waiver.INTERRUPTED_BOOT : setback);
+    return Optional.ofNullable(setback);
   }
 
   boolean isHeldBy(SimReplica replica) {
@@ -152,10 +148,14 @@ final class Truth {
 
   void onAcknowledged(SimReplica live, long write) {
     memory = live == holder ? write : memory;
-    // A start and a removal can both win. The replica then ends as soon as it reads that.
     boolean removed = !exists() || !live.blueprint.life().equals(life());
     if (removed && data.ledger != null && live.ledger == data.ledger && description != null) {
-      world.log.count(exists() && chosen ? Waiver.CHOSEN_COPY : Waiver.REMOVAL_RACE);
+      require(
+          world.waives(Waiver.CHOSEN_COPY, exists() && chosen)
+              || world.waives(Waiver.NEW_ARBITER, live.decidedAt < world.foundedAt),
+          REMOVED,
+          live.node,
+          "confirms a write");
       data.ledger = null;
     }
     if (live.ledger != null) {
@@ -293,12 +293,10 @@ final class Truth {
 
   private void hold(SimReplica replica) {
     forgotten = false;
-    setback = setback().orElse(null);
     data.originals.clear();
     holder = replica;
     heir = null;
     memory = replica == null ? 0 : replica.memory;
-    booter = null;
     saveRecorded = false;
   }
 
@@ -407,7 +405,6 @@ final class Truth {
     }
     require(seed == null || seed.synced, OLD_COPY, by, "boots from a half-written copy");
     hold(null);
-    booter = command;
     setback = by.witness ? Waiver.WITNESS : setback; // a witness keeps what it is given to itself
     if (seed == null && hasCopies) {
       return;
@@ -437,17 +434,12 @@ final class Truth {
       data.removedLives.add(next.blueprint().life());
     }
     if (command.recovers) {
-      if (!world.waives(Waiver.REMOVAL_RACE, command.wasOvertaken)) {
-        checkEndOfRun(command.node, true);
-      }
+      checkEndOfRun(command.node, true);
       data.abandonMemory();
       data.abandonLedger();
       chosen = true;
       wasChosen = true;
       setback = Waiver.CHOSEN_COPY;
-    }
-    if (command == booter) {
-      booter = null;
     }
     if (exists() && next.wanted() == Description.Wanted.REMOVED) {
       require(command.discardsMemory || !data.hasData(), OVERWRITTEN, "remove deletes the volume");

@@ -198,6 +198,11 @@ final class World {
     return applies;
   }
 
+  /** Whether two machines may have one port: after a new arbiter, or on hosts of release 1.3. */
+  boolean mayMixUpPorts() {
+    return foundedAt > 0 || !bugs.hasTransactions();
+  }
+
   Optional<Node> node(String name) {
     return nodes.stream().filter(it -> it.name.equals(name)).findFirst();
   }

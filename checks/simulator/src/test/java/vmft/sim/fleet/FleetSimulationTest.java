@@ -84,8 +84,9 @@ class FleetSimulationTest {
   }
 
   /**
-   * Runs a seed that once found a bug. A new random draw changes the stories of all seeds. The test
-   * then fails for lack of its situation, and needs another seed: one that fails without the fix.
+   * Runs a seed that once found a bug, on the hosts of that time. A new random draw changes the
+   * stories of all seeds. The test then fails for lack of its situation, and needs another seed:
+   * one that fails without the fix.
    *
    * @param situation patterns of events, in the order in which they must occur
    * @return the events after the situation
@@ -97,6 +98,7 @@ class FleetSimulationTest {
         FleetSimulation.run(
             seed,
             focus,
+            new Bugs.Release13(),
             event -> {
               if (missing.isEmpty()) {
                 sequel.add(event);
@@ -257,14 +259,14 @@ class FleetSimulationTest {
   }
 
   @Test
-  void recoverThatRacesWithAStartEndsTheNewReplica() {
+  void hostsDoNotFinishAReplacementThatGivesUpTheVolume() {
     assertPassesThrough(
-        9000852,
-        Focus.POLLING,
-        "d types: recover bank",
-        "bank@n68 Start",
-        "waiver removal-race",
-        "command@d fails: bank is running");
+        320971831,
+        Focus.FLEET,
+        "command@d shop boots again to change --disk",
+        "arbiter shop 3 off",
+        "command@d fails: port 8003 belongs to",
+        "host@a This host keeps a copy of shop");
   }
 
   @Test
@@ -355,7 +357,7 @@ class FleetSimulationTest {
   @Test
   void endOfAnEarlierPartitionMendsNoLinkOfTheTrial() {
     List<String> story = new ArrayList<>();
-    Report report = FleetSimulation.run(9101167, Focus.STORES, story::add);
+    Report report = FleetSimulation.run(9101167, Focus.STORES, new Bugs.Release13(), story::add);
 
     assertThat(report.violation()).isEmpty();
     assertThat(story.stream().dropWhile(it -> !it.contains("loses its link with")))
@@ -369,7 +371,7 @@ class FleetSimulationTest {
   @Test
   void upInTheForegroundStopsRepeatingACopyThatDoesNotFit() {
     List<String> story = new ArrayList<>();
-    Report report = FleetSimulation.run(11002228, Focus.FLEET, story::add);
+    Report report = FleetSimulation.run(11002228, Focus.FLEET, new Bugs.Release13(), story::add);
 
     assertThat(report.violation()).isEmpty();
     assertThat(story).anyMatch(it -> it.endsWith("bank@c WAITING: the copy does not fit"));
@@ -479,7 +481,7 @@ class FleetSimulationTest {
   void findsPortThatIsPublishedForTwoMachines() {
     assertFinds(
         Inspector.PORTS,
-        new Bugs() {
+        new Bugs.Release13() {
           @Override
           public Map<String, List<Publication>> published(Fleet fleet) {
             Map<String, List<Publication>> ports = new TreeMap<>();
@@ -513,9 +515,9 @@ class FleetSimulationTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "189|" + PromiseTrial.AGREEMENT,
-        "1891|" + PromiseTrial.SURVIVAL,
-        "245|" + PromiseTrial.NAMED
+        "237|" + PromiseTrial.AGREEMENT,
+        "4048|" + PromiseTrial.SURVIVAL,
+        "249|" + PromiseTrial.NAMED
       })
   void findsHealthThatIgnoresBrokenLinks(long first, String invariant) {
     assertFinds(
@@ -565,7 +567,7 @@ class FleetSimulationTest {
   void findsSpareOutsideTheNetworkOfTheMachine() {
     assertFinds(
         SpareTrial.SPARE,
-        814,
+        1073,
         new Bugs() {
           @Override
           public boolean surveysNetwork() {

@@ -17,6 +17,7 @@ import vmft.host.decisions.NextStep;
 import vmft.host.decisions.Retention;
 import vmft.host.decisions.UpRequest;
 import vmft.host.records.Blueprint;
+import vmft.host.records.Description;
 import vmft.host.records.HostDisk;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
@@ -490,9 +491,9 @@ class RecoveryStoriesTest {
     assertThatThrownBy(this::followAdvice).hasMessageStartingWith(Adviser.DEAD_END);
   }
 
-  /** The command ends between its two writes to a new arbiter. */
-  private void interruptRecover(Bugs bugs) {
-    protect(VOLUME, bugs);
+  /** The command ends between its two writes to a new arbiter of release 1.3. */
+  private void interruptRecover() {
+    protect(VOLUME, new Bugs.Release13());
     stop();
     majority.lose(backup);
     majority.lose(spare);
@@ -506,8 +507,57 @@ class RecoveryStoriesTest {
   }
 
   @Test
+  void replacementThatWouldGiveUpTheVolumeIsUndoneOnceItsCommandIsKilled() {
+    protect(SERVICES, Bugs.NONE);
+    Map<Setting, String> shared = Map.of(Setting.DISK, "nbd://nas/one");
+    CommandProcess up =
+        CommandProcess.up(
+            world,
+            primary,
+            NAME,
+            operators.request(primary, shared, true, false, Set.of("a", "b", "c")));
+    await(() -> machine().state() == MachineState.REPLACING);
+    up.kill();
+
+    awaitProtection();
+
+    assertThat(truth.description.blueprint().volume()).isPresent();
+  }
+
+  @Test
+  void startThatIsKilledAfterItsFirstWriteBootsTheMachine() {
+    protect(SERVICES, Bugs.NONE);
+    CommandProcess.stop(world, primary, NAME);
+    await(() -> machine().isWanted(Description.Wanted.STOPPED));
+    long off = machine().term();
+
+    CommandProcess start = CommandProcess.start(world, primary, NAME);
+    await(() -> machine().term() > off);
+    start.kill();
+
+    awaitProtection();
+  }
+
+  @Test
+  void ofTwoMachinesThatAreCreatedAtOnceOnlyOneGetsThePort() {
+    protect(VOLUME, Bugs.NONE);
+    List<String> rivals = List.of("one", "two", "three");
+    for (int i = 0; i < rivals.size(); i++) {
+      Node node = world.nodes.get(i);
+      operators.create(node, rivals.get(i), Map.of(Setting.PUBLISH, "0.0.0.0:80:80/tcp"));
+      operators.create(node, "own" + i, Map.of(Setting.PUBLISH, "0.0.0.0:8%d:80/udp".formatted(i)));
+    }
+    world.runFor(30 * SECOND);
+
+    assertThat(world.arbiter.fleet().published().keySet())
+        .hasSize(4)
+        .contains("own0", "own1", "own2");
+    assertThat(rivals).filteredOn(it -> world.truth(it).exists()).hasSize(1);
+  }
+
+  @Test
   void adviceAfterAnInterruptedRecoverContinuesTheSavedMemory() {
-    interruptRecover(Bugs.NONE);
+    interruptRecover();
 
     followAdvice();
 
@@ -516,7 +566,7 @@ class RecoveryStoriesTest {
 
   @Test
   void adviceBootsAMachineWhoseFilesAreLostAfterAnInterruptedRecover() {
-    interruptRecover(Bugs.NONE);
+    interruptRecover();
     new FolderFaults(world, faults).wipe(primary);
     await(primary::votes);
 
@@ -527,7 +577,7 @@ class RecoveryStoriesTest {
 
   @Test
   void newIsRefusedAfterAnInterruptedRecover() {
-    interruptRecover(Bugs.NONE);
+    interruptRecover();
 
     CommandProcess up =
         CommandProcess.up(
@@ -569,7 +619,7 @@ class RecoveryStoriesTest {
           world.arbiter.records.claim(
               machine(), machine().term(), truth.holder.claimant(), Reliance.NOTHING);
       majority.foundAnew(false);
-      world.arbiter.commit(renewal, key -> {});
+      world.arbiter.commit(renewal.transaction(), key -> {});
       await(truth::exists);
       world.runFor(SECOND);
     }

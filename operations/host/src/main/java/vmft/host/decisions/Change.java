@@ -24,7 +24,7 @@ public sealed interface Change {
   record Describe(Description next, Reliance reliance) implements Change {}
 
   /**
-   * End the machine's run and ask for a boot: claim a term, then write the next description. The
+   * End the machine's run and ask for a boot: claim a term, together with the next description. The
    * claim makes it happen once.
    *
    * @param copies of the disk that stay current
@@ -34,7 +34,7 @@ public sealed interface Change {
       implements Change {}
 
   /**
-   * Continue the machine from files on this host: write the next description, then claim a term.
+   * Continue the machine from files on this host: write the next description, together with a term.
    * The files get the new life of that description, so the copies on other hosts are set aside.
    */
   record Adopt(Description next, KeptCopy copy, Reliance reliance) implements Change {}
@@ -94,8 +94,12 @@ public sealed interface Change {
   }
 
   /** Precedes the power-off of a replacing {@code vmft up}, so that hosts can finish it. */
-  static Change beginReplacement(MachineRecord machine, Optional<Blueprint> next) {
+  static Change beginReplacement(Fleet fleet, MachineRecord machine, Optional<Blueprint> next) {
     Description now = machine.described().orElseThrow();
+    Optional<Fleet.Conflict> conflict = next.flatMap(it -> fleet.conflict(machine.name(), it));
+    if (conflict.isPresent()) {
+      return new Refuse(Advice.takenPort(conflict.get()));
+    }
     return now.detached() && now.wanted() == Wanted.RUNNING && machine.hasReplica()
         ? new Describe(
             new Description(

@@ -109,6 +109,7 @@ public record Placement(
     return leaving ? Optional.empty() : new Keepers(fleet, machine).stepOf(here);
   }
 
+  /** A host never boots a guest that gives the volume up; that needs the operator's command. */
   private Optional<NextStep> endReplacement() {
     boolean hasNewestCopy =
         volume().isPresent()

@@ -31,6 +31,7 @@ import vmft.host.records.Records.Reliance;
 import vmft.host.records.Records.Write;
 import vmft.host.records.Setting;
 import vmft.log.Invariants;
+import vmft.net.Publication;
 
 /**
  * One command of an operator about one machine. It decides a {@link Change} and makes it. A command
@@ -141,7 +142,7 @@ public final class MachineCommand {
           }
           Change change = context.decisions().up(up);
           boolean adopts = change instanceof Change.Describe && machine.description().isEmpty();
-          return make(change, machine, up.here())
+          return make(change, seen, up.here())
               .map(made -> {
                 if (made.isPresent() && !adopts && !(change instanceof Change.Boot)) {
                   known.ifPresent(it -> sayWhatStays(typed, it));
@@ -213,7 +214,7 @@ public final class MachineCommand {
       if (seen.machine().described().isEmpty()) {
         throw unknown(seen.fleet());
       }
-      return make(decision.apply(seen), seen.machine(), Inventory.empty(files.host()));
+      return make(decision.apply(seen), seen, Inventory.empty(files.host()));
     });
   }
 
@@ -245,9 +246,9 @@ public final class MachineCommand {
                 here)
             .change(request, cluster.newId());
     if (!(change instanceof Change.Adopt adopt)) {
-      return make(change, machine, Inventory.empty(files.host()));
+      return make(change, seen, Inventory.empty(files.host()));
     }
-    return whileLocked(change, () -> adopt(adopt, machine));
+    return whileLocked(change, () -> adopt(adopt, seen));
   }
 
   /** Makes a change that relies on this host's files. Empty if the command has to decide again. */
@@ -272,7 +273,8 @@ public final class MachineCommand {
    * Makes a kept copy the machine's current one. If the command is cut short, the files are set
    * aside, and it can be repeated.
    */
-  private Promise<Boolean> adopt(Change.Adopt adopt, MachineRecord machine) {
+  private Promise<Boolean> adopt(Change.Adopt adopt, Observation seen) {
+    MachineRecord machine = seen.machine();
     Description next = adopt.next();
     KeptCopy copy = adopt.copy();
     Map<Item, List<String>> moved =
@@ -285,6 +287,7 @@ public final class MachineCommand {
     Holder holder = copy.holder(files.host(), cluster.newId(), next.version());
     context.decisions().check(Transition.COMMAND, machine, holder, adopt.reliance());
     Write claim = cluster.records().claim(machine, term, holder.text(), Reliance.NOTHING);
+    Write describe = describe(machine, next, adopt.reliance());
     adopted = Optional.of(next.blueprint().life());
     return loop.run(
             () -> {
@@ -294,8 +297,10 @@ public final class MachineCommand {
               Disposal.deleteIfEmpty(files, copy.blueprint());
             })
         .then(done -> cluster.store(next.blueprint()))
-        .then(done -> persist(describe(machine, next, adopt.reliance())))
-        .then(won -> won ? persist(claim) : Promise.of(false));
+        .then(done ->
+            seen.fleet().hasTransactions()
+                ? takePorts(seen.fleet(), next, describe.and(claim), this::persist)
+                : persist(describe).then(won -> won ? persist(claim) : Promise.of(false)));
   }
 
   private VmftException unknown(Fleet fleet) {
@@ -318,7 +323,8 @@ public final class MachineCommand {
   // ---- making a change -------------------------------------------------------------------------
 
   /** Returns the change if it is made, and nothing if the command has to decide again. */
-  private Promise<Optional<Change>> make(Change change, MachineRecord machine, Inventory local) {
+  private Promise<Optional<Change>> make(Change change, Observation seen, Inventory local) {
+    MachineRecord machine = seen.machine();
     if (change instanceof Change.Refuse refusal) {
       throw VmftException.badInput(refusal.why());
     }
@@ -328,7 +334,10 @@ public final class MachineCommand {
     Promise<Boolean> made = Promise.of(true);
     if (change instanceof Change.Describe describe) {
       Write write = describe(machine, describe.next(), describe.reliance());
-      made = cluster.store(describe.next().blueprint()).then(done -> cluster.write(write));
+      made =
+          cluster
+              .store(describe.next().blueprint())
+              .then(done -> takePorts(seen.fleet(), describe.next(), write, cluster::write));
     } else if (change instanceof Change.Boot boot) {
       Blueprint next = boot.next().blueprint();
       if (boot.seed() == Change.Seed.OWN_COPY
@@ -340,16 +349,44 @@ public final class MachineCommand {
             () ->
                 loop.call(() -> files.list(next, Item.COPY).containsAll(local.copies()))
                     .then(unchanged ->
-                        unchanged ? prepareAndBoot(boot, machine, local) : Promise.of(false)));
+                        unchanged ? prepareAndBoot(boot, seen, local) : Promise.of(false)));
       }
-      made = prepareAndBoot(boot, machine, local);
+      made = prepareAndBoot(boot, seen, local);
     }
     return made.map(won -> Optional.of(change).filter(it -> won));
   }
 
-  private Promise<Boolean> prepareAndBoot(
-      Change.Boot boot, MachineRecord machine, Inventory local) {
-    return loop.call(() -> prepare(boot, machine, local)).then(it -> boot(boot, machine, it));
+  private Promise<Boolean> prepareAndBoot(Change.Boot boot, Observation seen, Inventory local) {
+    return loop.call(() -> prepare(boot, seen.machine(), local)).then(it -> boot(boot, seen, it));
+  }
+
+  /**
+   * Sends a write with a description, and returns whether it has won. New ports are taken in the
+   * same write. If other machines have only taken other ports meanwhile, the write is repeated,
+   * because a new decision might have to copy a volume again.
+   *
+   * @param fleet a read of all machines, in which the ports are free
+   */
+  private Promise<Boolean> takePorts(
+      Fleet fleet, Description next, Write write, Function<Write, Promise<Boolean>> send) {
+    List<Publication> owned =
+        fleet.machine(name).described().map(Description::ports).orElse(List.of());
+    if (!fleet.hasTransactions() || owned.containsAll(next.ports())) {
+      return send.apply(write);
+    }
+    return send.apply(write.and(cluster.records().ports(fleet)))
+        .then(won ->
+            won
+                ? Promise.of(true)
+                : cluster
+                    .read()
+                    .then(now ->
+                        now.hasTransactions()
+                                && now.portsVersion() > fleet.portsVersion()
+                                && now.machine(name).version() < next.version()
+                                && now.conflict(name, next.ports()).isEmpty()
+                            ? takePorts(now, next, write, send)
+                            : Promise.of(false)));
   }
 
   private Write describe(MachineRecord machine, Description next, Reliance reliance) {
@@ -386,14 +423,21 @@ public final class MachineCommand {
     return new Prepared(nextTerm(machine, hasFiles), inputs.seed(boot, local));
   }
 
-  private Promise<Boolean> boot(Change.Boot boot, MachineRecord machine, Prepared prepared) {
+  private Promise<Boolean> boot(Change.Boot boot, Observation seen, Prepared prepared) {
+    MachineRecord machine = seen.machine();
     List<Copy> copies = prepared.seed.map(List::of).orElse(boot.copies());
     Holder holder = new Holder.Boot(cluster.newId(), boot.next().version(), copies);
     context.decisions().check(Transition.COMMAND, machine, holder, boot.reliance());
     Write claim = cluster.records().claim(machine, prepared.term, holder.text(), boot.reliance());
+    Write describe =
+        describe(machine.claimed(prepared.term, holder), boot.next(), Reliance.DESCRIPTION);
+    boolean atomic = seen.fleet().hasTransactions();
     return cluster
         .store(boot.next().blueprint())
-        .then(done -> persist(claim))
+        .then(done ->
+            atomic
+                ? takePorts(seen.fleet(), boot.next(), claim.and(describe), this::persist)
+                : persist(claim))
         .then(won -> {
           if (!won) {
             return undo(boot, machine, prepared.seed).map(done -> false);
@@ -405,8 +449,7 @@ public final class MachineCommand {
           }
           firstTerm =
               prepared.term; // if the description loses, no other command has replaced the run
-          MachineRecord claimed = machine.claimed(prepared.term, holder);
-          return persist(describe(claimed, boot.next(), Reliance.DESCRIPTION));
+          return atomic ? Promise.of(true) : persist(describe);
         });
   }
 

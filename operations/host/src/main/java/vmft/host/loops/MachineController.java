@@ -280,7 +280,7 @@ public final class MachineController {
       return tidy.then(done -> new SecondCopy(context, files, seen, fetch).fetch());
     }
     if (step instanceof NextStep.EndReplacement end) {
-      return tidy.then(done -> endReplacement(context, machine, end.blueprint()));
+      return tidy.then(done -> endReplacement(context, seen, end.blueprint()));
     }
     if (step instanceof NextStep.RecordSaved && machine.holder() instanceof Holder.Running last) {
       Write saved = context.claim(Transition.END, machine, last.saved(), Reliance.NOTHING);
@@ -289,9 +289,10 @@ public final class MachineController {
     return tidy;
   }
 
-  /** Ends a replacement with the same two claims as {@code vmft start} makes. */
+  /** Ends a replacement as {@code vmft start} would. */
   private static Promise<Void> endReplacement(
-      LoopContext context, MachineRecord machine, Blueprint blueprint) {
+      LoopContext context, Observation seen, Blueprint blueprint) {
+    MachineRecord machine = seen.machine();
     ClusterClient cluster = context.cluster();
     Description now = machine.description().orElseThrow();
     Description next = now.changed(Description.Wanted.RUNNING, now.detached(), blueprint);
@@ -303,8 +304,18 @@ public final class MachineController {
             .describe(machine.claimed(machine.term() + 1, boot), next, Reliance.DESCRIPTION);
     return cluster
         .store(blueprint)
-        .then(done -> cluster.write(claim))
-        .then(won -> won ? cluster.write(describe) : Promise.of(false))
+        .then(done ->
+            seen.fleet().hasTransactions()
+                ? cluster
+                    .read()
+                    .then(all ->
+                        blueprint.equals(now.blueprint())
+                                || all.conflict(machine.name(), blueprint).isEmpty()
+                            ? cluster.write(claim.and(describe).and(cluster.records().ports(all)))
+                            : Promise.of(false))
+                : cluster
+                    .write(claim)
+                    .then(won -> won ? cluster.write(describe) : Promise.of(false)))
         .map(won -> {
           if (won) {
             context.note(

@@ -124,7 +124,7 @@ public final class ServiceCommand {
               .loop()
               .call(() -> prepare(plan, seen.blueprint()))
               .then(it ->
-                  endRun(it.boot, hostsFinish)
+                  endRun(it.boot, request, hostsFinish)
                       .map(off -> stillStocked(it.hosts, seen, hostsFinish)))
               .map(request::booting);
     };
@@ -147,8 +147,10 @@ public final class ServiceCommand {
     Blueprint next = boot.next().blueprint();
     guests.install(next);
     context.note(
-        "%s boots again to change %s. Its connections will close; its volume stays.",
-        name, plan.changes());
+        "%s boots again to change %s. Its connections will close%s.",
+        name,
+        plan.changes(),
+        plan.request().discardedDisks().isEmpty() ? "; its volume stays" : "");
     return new Prepared(
         boot, plan.request().hasOtherGuestThan(old) ? deliver(plan.machine(), next) : Set.of());
   }
@@ -176,16 +178,18 @@ public final class ServiceCommand {
     return delivered;
   }
 
-  private Promise<Void> endRun(Change.Boot boot, boolean hostsFinish) {
-    // Only the command can give a machine another disk.
+  private Promise<Void> endRun(Change.Boot boot, UpRequest request, boolean hostsFinish) {
+    // Only the command may give a machine another disk, or give a copy up.
     Optional<Blueprint> next =
-        Optional.of(boot.next().blueprint()).filter(it -> boot.seed() == Change.Seed.NONE);
+        Optional.of(boot.next().blueprint())
+            .filter(it -> boot.seed() == Change.Seed.NONE && request.discardedDisks().isEmpty());
     Promise<?> announced =
         hostsFinish
             ? context
                 .cluster()
                 .store(boot.next().blueprint())
-                .then(done -> command.change(it -> Change.beginReplacement(it.machine(), next)))
+                .then(done ->
+                    command.change(it -> Change.beginReplacement(it.fleet(), it.machine(), next)))
             : Promise.done();
     String silent =
         Program.named(

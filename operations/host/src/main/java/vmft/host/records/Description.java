@@ -1,6 +1,9 @@
 package vmft.host.records;
 
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
+import vmft.net.Publication;
 
 /**
  * What operators want of a machine. Only their commands change that.
@@ -28,6 +31,13 @@ public record Description(
     RUNNING,
     STOPPED,
     REMOVED
+  }
+
+  /** The ports that no other machine may take. A replacement reserves those of its next boot. */
+  public List<Publication> ports() {
+    return next.isEmpty()
+        ? blueprint.ports()
+        : Stream.concat(blueprint.ports().stream(), next.get().ports().stream()).toList();
   }
 
   /** The next version. */

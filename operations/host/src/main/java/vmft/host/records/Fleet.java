@@ -20,9 +20,15 @@ import vmft.net.Publication;
  *
  * @param hosts the members of the list
  * @param machines by name; perhaps only those that were asked for
+ * @param portsVersion see {@link Records#ports}; 0 unless all machines were asked for
  */
-public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines) {
+public record Fleet(
+    List<HostRecord> hosts, Map<String, MachineRecord> machines, long portsVersion) {
   public static final Fleet NONE = new Fleet(List.of(), Map.of());
+
+  public Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines) {
+    this(hosts, machines, 0);
+  }
 
   public MachineRecord machine(String name) {
     MachineRecord known = machines.get(name);
@@ -225,6 +231,11 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     return hostWith(it -> it.amd64() == HostFacts.Amd64.OLD_RELEASE);
   }
 
+  /** Whether one write may have several claims. That needs a release after 1.3 on every host. */
+  public boolean hasTransactions() {
+    return hostWith(it -> !it.transactions()).isEmpty();
+  }
+
   /** Why a new machine should not be amd64 unless the operator insists. */
   public Optional<String> obstacleToAmd64() {
     return hostBeforeAmd64()
@@ -265,12 +276,15 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
     return Checksum.of((machine + "/" + host).getBytes(UTF_8));
   }
 
-  /** Another machine that publishes one of these ports, and that port. */
+  /** Another machine that {@linkplain Description#ports has} one of these ports, and that port. */
   public Optional<Conflict> conflict(String name, Blueprint blueprint) {
-    List<Publication> wanted = blueprint.ports();
+    return conflict(name, blueprint.ports());
+  }
+
+  public Optional<Conflict> conflict(String name, List<Publication> wanted) {
     for (MachineRecord other : wanted.isEmpty() ? List.<MachineRecord>of() : machines.values()) {
       if (!other.name().equals(name) && other.described().isPresent()) {
-        for (Publication port : other.described().get().blueprint().ports()) {
+        for (Publication port : other.described().get().ports()) {
           if (wanted.stream().anyMatch(port::overlaps)) {
             return Optional.of(new Conflict(other.name(), port.port()));
           }
@@ -284,8 +298,9 @@ public record Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines)
   public record Conflict(String machine, int port) {}
 
   /**
-   * The ports that every host publishes, by machine. If two commands have given one port to two
-   * machines at the same moment, neither gets any: a client must never reach the wrong one.
+   * The ports that every host publishes, by machine. A new arbiter, or hosts of release 1.3, may
+   * have given one port to two machines. Then neither gets any: a client must never reach the wrong
+   * one.
    */
   public Map<String, List<Publication>> published() {
     Map<String, List<Publication>> ports = new TreeMap<>();

@@ -3,6 +3,7 @@ package vmft.host.records;
 import java.time.Duration;
 import java.util.Optional;
 import vmft.channel.HostAndPort;
+import vmft.tas.Transaction;
 
 /**
  * What {@code vmft host} says about its host, every few seconds.
@@ -20,6 +21,7 @@ import vmft.channel.HostAndPort;
  * @param addresses whether its replicas can have an address without a bridge
  * @param hasClone whether another computer runs under its name
  * @param amd64 whether it can run such machines
+ * @param transactions whether its part of the arbiter applies them; not in release 1.3
  */
 public record HostFacts(
     boolean votes,
@@ -33,7 +35,8 @@ public record HostFacts(
     int filesPort,
     OwnAddress.Support addresses,
     boolean hasClone,
-    Amd64 amd64) {
+    Amd64 amd64,
+    boolean transactions) {
   /** Whether a host can run amd64 machines. */
   public enum Amd64 {
     YES,
@@ -55,7 +58,7 @@ public record HostFacts(
     Fields fields =
         Fields.of("host")
             .put("votes", votes)
-            .put("witness", witness)
+            .put("witness", witness ? true : "")
             .put("draining", draining)
             .put("free", freeMiB)
             .put("gateway", gateway.map(HostAndPort::toString).orElse(""))
@@ -63,6 +66,7 @@ public record HostFacts(
             .put("arbiter", arbiterDiskSick ? "sick" : "")
             .put("clone", hasClone ? 1 : "")
             .put("amd64", amd64 == Amd64.OLD_RELEASE ? "" : amd64 == Amd64.YES ? "yes" : "no")
+            .put(Transaction.SUPPORT, transactions ? 1 : "")
             .put("files", filesPort == 0 ? "" : filesPort)
             .put(
                 "addresses",
@@ -97,6 +101,7 @@ public record HostFacts(
           case "yes" -> Amd64.YES;
           case "" -> Amd64.OLD_RELEASE;
           default -> Amd64.NO;
-        });
+        },
+        fields.number(Transaction.SUPPORT) > 0);
   }
 }

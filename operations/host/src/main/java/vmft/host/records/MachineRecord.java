@@ -205,7 +205,10 @@ public record MachineRecord(
     return silence.compareTo(time) >= 0;
   }
 
-  /** Whether a command has claimed a boot, and has not written its description yet. */
+  /**
+   * Whether a command has claimed a boot, and has not written its description yet. That takes two
+   * writes only with hosts of release 1.3.
+   */
   public boolean hasUnfinishedBoot() {
     return holder instanceof Holder.Boot boot && boot.version() > version();
   }

@@ -53,7 +53,7 @@ public enum MachineState {
     if (holder instanceof Holder.Saved) {
       return SAVED;
     }
-    // A boot takes two writes, and counts only after the second one: its description.
+    // With hosts of release 1.3, a boot takes two writes, and counts only after its description.
     if (holder instanceof Holder.Boot boot && boot.version() <= description.version()) {
       return BOOTING;
     }

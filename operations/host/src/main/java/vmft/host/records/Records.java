@@ -26,14 +26,17 @@ import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.json.Json;
 import vmft.tas.Condition;
+import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Winner;
 import vmft.tas.Texts;
+import vmft.tas.Transaction;
+import vmft.tas.raft.TermTable;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
 
 /**
  * How a {@link Fleet} is stored. The arbiter keeps one short text for each key, and gives each next
- * number of a key to one writer. So servers of every release can keep all of it.
+ * number of a key to one writer.
  *
  * <pre>
  * key                 number    text
@@ -49,6 +52,7 @@ import vmft.tls.Hosts.Host;
  * NAME+want           version   {@link Description}, with the digest of its blueprint
  * ~host/HOST          version   {@link HostFacts}
  * ~host/HOST+links    version   {@link LinkRecord}
+ * ~ports              version   "ports"; counts the descriptions that have taken a port
  * ~~text/DIGEST/PART  1         a part of a {@link Blueprint}: JSON in Base64
  * ~~name/DIGEST       version   the address of a new host with that name, or "(free)"
  * </pre>
@@ -76,7 +80,7 @@ import vmft.tls.Hosts.Host;
  *   running, stopped,       detached, replacing, backups, blueprint and next (digests). The
  *     removed                 arbiter frees the text of next after its grace period
  *   host                    votes, witness, draining, free (MiB), gateway, aside, arbiter, files,
- *                           clone, addresses; disk (mount point) with its state, room (MiB) and
+ *                           clone, addresses, tx; disk (mount point) with its state, room (MiB) and
  *                           found (the last damage, in ms since 1970)
  *   links                   unreached, strays; each has up to 12 checksums of names
  * </pre>
@@ -87,7 +91,7 @@ public final class Records {
   /** Every key of a machine or a host. */
   public static final Range EVERYTHING = new Range("", "~~");
 
-  public static final Range HOSTS = new Range("~host/", "~host0");
+  public static final Range HOSTS = new Range(TermTable.HOST_PREFIX, "~host0");
 
   private static final String BACKUP = "+backup";
   private static final String SECOND_BACKUP = "+backup2";
@@ -99,6 +103,7 @@ public final class Records {
   private static final String LACK = "+lack/";
   private static final String WANT = "+want";
   private static final String LINKS = "+links";
+  private static final String PORTS = "~ports";
   private static final int PART_CHARACTERS = 250;
 
   /** Leaves room for a host's name and address in a claim. */
@@ -107,8 +112,30 @@ public final class Records {
   /** Keys from the first one up to, but without, the second. */
   public record Range(String from, String end) {}
 
-  /** One claim at the arbiter. */
-  public record Write(Term term, String text, List<Condition> conditions) {}
+  /**
+   * One write to the arbiter.
+   *
+   * @param further claims that win together with the first one
+   */
+  public record Write(Term term, String text, List<Condition> conditions, List<Claim> further) {
+    public Write(Term term, String text, List<Condition> conditions) {
+      this(term, text, conditions, List.of());
+    }
+
+    /**
+     * Adds the claim of another write, without its conditions. Only for a fleet that {@link
+     * Fleet#hasTransactions}.
+     */
+    public Write and(Write other) {
+      Stream<Claim> added = other.transaction().claims().stream();
+      return new Write(term, text, conditions, Stream.concat(further.stream(), added).toList());
+    }
+
+    public Transaction transaction() {
+      return new Transaction(
+          Stream.concat(Stream.of(new Claim(term, text)), further.stream()).toList(), conditions);
+    }
+  }
 
   private final Hosts hosts;
   private final Map<String, MachineId> keys = new HashMap<>();
@@ -181,6 +208,14 @@ public final class Records {
         new Condition(key(seen.name()).name(), seen.term(), MachineRecord.LOST),
         new Condition(key(seen.name() + BACKUP).name(), seen.term(), MachineRecord.LOST),
         new Condition(key(seen.name() + SECOND_BACKUP).name(), seen.term(), MachineRecord.LOST));
+  }
+
+  /**
+   * Accompanies a description that takes a port. It loses if any description has taken one since
+   * this read of all machines.
+   */
+  public Write ports(Fleet seen) {
+    return new Write(new Term(key(PORTS), seen.portsVersion() + 1), "ports", List.of());
   }
 
   /** Stores a blueprint. Equal blueprints share their parts. */
@@ -324,7 +359,10 @@ public final class Records {
         machines.computeIfAbsent(name, it -> machine(name, byKey, members, blueprints));
       }
     }
-    return new Fleet(members.stream().map(it -> host(it, byKey, members)).toList(), machines);
+    return new Fleet(
+        members.stream().map(it -> host(it, byKey, members)).toList(),
+        machines,
+        byKey.containsKey(PORTS) ? numberOf(byKey.get(PORTS)) : 0);
   }
 
   private static HostRecord host(Host member, Map<String, Winner> byKey, List<Host> members) {

@@ -39,7 +39,8 @@ class SickDiskTest {
             0,
             OwnAddress.Support.YES,
             false,
-            HostFacts.Amd64.YES);
+            HostFacts.Amd64.YES,
+            true);
     at.write(at.records.host(at.fleet().host(host).orElseThrow(), facts));
   }
 

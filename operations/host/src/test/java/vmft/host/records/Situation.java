@@ -72,8 +72,10 @@ public final class Situation {
   }
 
   public boolean wins(Write write) {
-    return table.admits(write.term(), write.conditions())
-        && table.claim(write.term(), write.text()) == Verdict.WON;
+    return table
+        .admit(write.transaction(), members.stream().map(Hosts.Host::name).toList())
+        .filter(entry -> table.apply(entry, won -> {}) == Verdict.WON)
+        .isPresent();
   }
 
   public Situation write(Write write) {
@@ -146,7 +148,8 @@ public final class Situation {
         gateway.isEmpty() ? 0 : 7500,
         old.contains(host) ? OwnAddress.Support.OLD_RELEASE : OwnAddress.Support.YES,
         false,
-        old.contains(host) ? HostFacts.Amd64.OLD_RELEASE : HostFacts.Amd64.YES);
+        old.contains(host) ? HostFacts.Amd64.OLD_RELEASE : HostFacts.Amd64.YES,
+        !old.contains(host));
   }
 
   public static HostAndPort at(String host) {
