@@ -84,21 +84,26 @@ class FleetSimulationTest {
   }
 
   /**
-   * Runs a seed that once found a bug, on the hosts of that time. A new random draw changes the
-   * stories of all seeds. The test then fails for lack of its situation, and needs another seed:
-   * one that fails without the fix.
+   * Runs a seed that once found a bug, by default on hosts of release 1.3. A new random draw
+   * changes the stories of all seeds. The test then fails for lack of its situation, and needs
+   * another seed: one that fails without the fix.
    *
    * @param situation patterns of events, in the order in which they must occur
    * @return the events after the situation
    */
   private static List<String> assertPassesThrough(long seed, Focus focus, String... situation) {
+    return assertPassesThrough(seed, focus, new Bugs.Release13(), situation);
+  }
+
+  private static List<String> assertPassesThrough(
+      long seed, Focus focus, Bugs hosts, String... situation) {
     List<String> sequel = new ArrayList<>();
     Deque<String> missing = new ArrayDeque<>(List.of(situation));
     Report report =
         FleetSimulation.run(
             seed,
             focus,
-            new Bugs.Release13(),
+            hosts,
             event -> {
               if (missing.isEmpty()) {
                 sequel.add(event);
@@ -256,6 +261,28 @@ class FleetSimulationTest {
   void storeOfABackupThatWasGivenUpBeforeItsFirstRecordIsWaived() {
     assertPassesThrough(
         8440049, Focus.PAIRS, "arbiter is founded anew", "shop@b Join", "waiver unrecorded-copy");
+  }
+
+  @Test
+  void witnessThatHasLostTheOnlyVolumeSaysSo() {
+    assertPassesThrough(
+        1700021157,
+        Focus.FLEET,
+        Bugs.NONE,
+        "arbiter shop 1 new.*copies=witness",
+        "witness loses its files",
+        "host@witness .* should start shop, but its files are missing");
+  }
+
+  @Test
+  void sickDiskOfASecondBackupCountsBeforeItsFirstRecord() {
+    assertPassesThrough(
+        1700022322,
+        Focus.FLEET,
+        Bugs.NONE,
+        "bank@b .* is JOINING",
+        "b has a disk that is sick",
+        "bank@b .* is BACKUP");
   }
 
   @Test

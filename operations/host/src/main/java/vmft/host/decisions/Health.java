@@ -29,6 +29,7 @@ import vmft.host.records.Obstacle;
 import vmft.host.records.Obstacle.Effect;
 import vmft.host.records.Reach;
 import vmft.protocol.ReplicaState;
+import vmft.protocol.Roster;
 import vmft.replica.ReplicaStatus;
 
 /**
@@ -203,7 +204,7 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
           .findFirst()
           .ifPresent(kind -> gaps.addAll(causes(kind, machine, seen)));
     }
-    gaps.addAll(hostDisks(machine, seen.fleet(), !gaps.isEmpty()));
+    gaps.addAll(hostDisks(machine, seen.fleet(), live, !gaps.isEmpty()));
     gaps.sort(Comparator.comparing(Gap::kind));
     return new Health(
         gaps.isEmpty() ? Level.PROTECTED : gaps.get(0).kind().level,
@@ -272,14 +273,21 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
   }
 
   /**
+   * @param live knows a new backup before the arbiter does, which a sick disk may prevent for long
    * @param lacksMore whether the machine has other gaps, which any sick disk may be the cause of
    */
-  private static List<Gap> hostDisks(MachineRecord machine, Fleet fleet, boolean lacksMore) {
+  private static List<Gap> hostDisks(
+      MachineRecord machine, Fleet fleet, Optional<Sighting> live, boolean lacksMore) {
+    List<String> backups =
+        live.stream()
+            .flatMap(it -> it.status().roster().backups().stream())
+            .map(Roster.Entry::host)
+            .toList();
     List<Gap> gaps = new ArrayList<>();
     for (HostRecord host : fleet.hosts()) {
       HostDisk disk = host.disk().orElse(null);
-      Optional<Blueprint> user =
-          machine.blueprint().filter(it -> it.needsHostDisk() && machine.hasReplicaOn(host.name()));
+      boolean hasReplica = machine.hasReplicaOn(host.name()) || backups.contains(host.name());
+      Optional<Blueprint> user = machine.blueprint().filter(it -> it.needsHostDisk() && hasReplica);
       if (disk != null && disk.isSick() && (lacksMore || user.isPresent())) {
         gaps.add(new Gap(Kind.HOST_DISK, Advice.sickDisk(host.name(), disk)));
       } else if (disk != null && user.filter(disk::isAlmostFullFor).isPresent()) {

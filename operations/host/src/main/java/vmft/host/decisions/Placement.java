@@ -162,14 +162,18 @@ public record Placement(
             .isPresent();
   }
 
-  /** A witness starts a machine whose data it has, because that would be stranded otherwise. */
+  /**
+   * A witness starts a machine whose data it has, because that would be stranded otherwise. If the
+   * data should be here and is gone, it must report that like any other host.
+   */
   private boolean isExcluded(HostFacts host) {
-    return host.draining() || (host.witness() && !invited && (live.isPresent() || !hasData()));
+    return host.draining() || (host.witness() && !invited && (live.isPresent() || !keepsData()));
   }
 
-  private boolean hasData() {
+  private boolean keepsData() {
     return here.hasMemoryOf(machine)
-        || here.currentCopy(machine).isPresent()
+        || machine.keepers().contains(here.host())
+        || Copy.on(here.host(), machine.currentCopies()).isPresent()
         || here.currentStore(machine).isPresent();
   }
 
