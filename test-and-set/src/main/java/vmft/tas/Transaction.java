@@ -14,6 +14,9 @@ public record Transaction(List<Claim> claims, List<Condition> conditions) {
   /** Bounds the size of a request and of a log entry. */
   public static final int MAX_CLAIMS = 4;
 
+  /** The key of a host's record is this prefix, the host's name and a hash. */
+  public static final String HOST_PREFIX = "~host/";
+
   /**
    * The field by which a host's record says that its server applies transactions. A server of
    * release 1.3 would skip such a log entry.

@@ -49,9 +49,6 @@ import vmft.tas.raft.Command.Reply;
  * </pre>
  */
 public final class TermTable {
-  /** The key of a host's record is this prefix, the host's name and a hash. */
-  public static final String HOST_PREFIX = "~host/";
-
   private static final int MAGIC = 0x56464c47;
   private static final short VERSION = 1;
   private static final int SNAPSHOT_HEADER_BYTES = Integer.BYTES + Short.BYTES + Integer.BYTES;
@@ -198,7 +195,7 @@ public final class TermTable {
   }
 
   private boolean skipsTransactions(String host) {
-    String key = HOST_PREFIX + host;
+    String key = Transaction.HOST_PREFIX + host;
     return winners.subMap(key, key + ".").values().stream()
         .filter(it -> MachineId.displayName(it.term().machine().name()).equals(key))
         .anyMatch(it -> !it.claimant().contains(";" + Transaction.SUPPORT + "="));

@@ -78,7 +78,7 @@ class TransactionTest {
 
   @Test
   void logHasOnlyPlainClaimsWhileAMemberRunsRelease13() {
-    MachineId record = MachineId.create(TermTable.HOST_PREFIX + "a-1");
+    MachineId record = MachineId.create(Transaction.HOST_PREFIX + "a-1");
     table.claim(new Term(record, 1), "host;votes=true");
     Transaction single = claimIf(List.of(SILENT));
 

@@ -30,7 +30,6 @@ import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Winner;
 import vmft.tas.Texts;
 import vmft.tas.Transaction;
-import vmft.tas.raft.TermTable;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
 
@@ -91,7 +90,7 @@ public final class Records {
   /** Every key of a machine or a host. */
   public static final Range EVERYTHING = new Range("", "~~");
 
-  public static final Range HOSTS = new Range(TermTable.HOST_PREFIX, "~host0");
+  public static final Range HOSTS = new Range(Transaction.HOST_PREFIX, "~host0");
 
   private static final String BACKUP = "+backup";
   private static final String SECOND_BACKUP = "+backup2";
