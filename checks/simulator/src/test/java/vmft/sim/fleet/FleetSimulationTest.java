@@ -286,6 +286,18 @@ class FleetSimulationTest {
   }
 
   @Test
+  void newKeepsAVolumeThatTheSettingsOfANewArbiterLack() {
+    assertPassesThrough(
+        1710024687,
+        Focus.FLEET,
+        Bugs.NONE,
+        "n19 types: up bank",
+        "arbiter bank 3 .*copies=b",
+        "b types: up bank .*anew=true",
+        "command@b fails: .*recover bank");
+  }
+
+  @Test
   void hostsDoNotFinishAReplacementThatGivesUpTheVolume() {
     assertPassesThrough(
         320971831,

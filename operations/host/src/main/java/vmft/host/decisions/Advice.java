@@ -343,7 +343,7 @@ public final class Advice {
 
   static String undescribedDisk(MachineRecord machine) {
     return Program.named(
-            "this host lacks the disk and the settings of %s; type on %s: ./vmft recover %1$s. If that disk is lost for good: %s")
+            "the arbiter lacks the settings that belong to the disk of %s; type on %s: ./vmft recover %1$s. If that disk is lost for good: %s")
         .formatted(machine.name(), machine.hostsOfCopies(" or "), giveUp(machine));
   }
 

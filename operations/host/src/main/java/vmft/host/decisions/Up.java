@@ -263,6 +263,13 @@ public record Up(
     if (saved && !request.discardsMemory()) {
       return new Refuse(Advice.savedMemory(machine));
     }
+    // At a new arbiter, a replica with a volume may have ended before it restored its description.
+    if (old.storage() != Storage.COPIES
+        && machine.currentCopies().stream()
+            .filter(it -> !it.id().equals(Copy.UNNAMED))
+            .anyMatch(it -> !request.discardedDisks().contains(it.host()))) {
+      return new Refuse(Advice.undescribedDisk(machine));
+    }
     List<Copy> current = old.storage() == Storage.COPIES ? machine.currentCopies() : List.of();
     // The keepers of a stopped machine have the same volume, so a restore need name only one.
     boolean replacesAll =
