@@ -234,6 +234,11 @@ public final class Pair implements AutoCloseable {
     relay.cut();
   }
 
+  /** Delays the log on its way to the backup. Heartbeats still pass. */
+  public void holdLog() {
+    relay.hold();
+  }
+
   /** Cuts the primary off from the switch, but not from the backup. */
   public void cutPrimaryFromClients() {
     cable.cut();

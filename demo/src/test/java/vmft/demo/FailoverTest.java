@@ -2,6 +2,9 @@ package vmft.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -93,6 +96,39 @@ class FailoverTest {
         assertThat(pair.primary().first(Milestone.Kind.HANDING_OVER).orElseThrow().detail())
             .isEqualTo("its host has lost the clients' network");
       }
+    }
+  }
+
+  @Test
+  @Tag("end-to-end")
+  void resetHappensAlthoughThePrimaryDiesBeforeTheBackupHasIt() throws Exception {
+    Pair.Settings patient = new Pair.Settings("kv", true, false, List.of("--silence-limit=60000"));
+    try (Pair pair = new Pair(cluster.cluster(), folder.resolve("reset"), patient).protect()) {
+      TestCluster.await("the guest has booted", () -> boots(pair, "primary") == 1);
+      TestCluster.await(
+          "no output waits",
+          () -> pair.primary().is(it -> it.isProtected() && it.pending().heldOutputs() == 0));
+      pair.holdLog();
+      String name = pair.primary().status().orElseThrow().machine();
+      try (UserCommand restart = UserCommand.start(folder, "restart", name, "--hard")) {
+        TestCluster.await(
+            "the primary's guest boots",
+            () -> pair.primary().is(it -> it.pending().heldOutputs() > 0));
+        pair.primary().kill();
+        assertThat(restart.await()).as(restart.err()).isZero();
+      }
+      TestCluster.await("the backup's guest boots", () -> boots(pair, "backup") == 2);
+    }
+  }
+
+  private static long boots(Pair pair, String role) {
+    try {
+      return Files.readString(pair.console(role))
+          .lines()
+          .filter(it -> it.contains("ready"))
+          .count();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -196,7 +196,7 @@ public final class ScriptedMachine implements ReplayableMachine {
     if (event instanceof LogEntry.DiskDone done) {
       diskRequests.removeIf(request -> request.number() == done.request());
     }
-    off = event instanceof LogEntry.Control;
+    off = event instanceof LogEntry.Control control && control.command() != LogEntry.Command.RESET;
     afterEvent.on(this);
   }
 

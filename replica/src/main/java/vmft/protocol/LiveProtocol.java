@@ -478,6 +478,11 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     checkInvariants();
   }
 
+  /** Whether an entry survives a takeover and a recovery, so that the world may learn of it. */
+  public boolean isPermanent(LogPosition entry) {
+    return state().isLive() && shared.outputs().covers(entry);
+  }
+
   /** Whether the guest may run now. */
   public boolean mayRun() {
     boolean full =

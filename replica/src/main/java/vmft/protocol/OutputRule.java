@@ -134,6 +134,11 @@ public final class OutputRule {
     }
   }
 
+  /** Whether the backup and the store have an entry, as far as outputs wait for them. */
+  boolean covers(LogPosition entry) {
+    return !entry.isAtLeast(storedEnd) && (unprotected || !entry.isAtLeast(acknowledgedEnd));
+  }
+
   private boolean mayLeave(Held output) {
     return unprotected
         || (output.entry().compareTo(acknowledgedEnd) < 0 && output.awaitedCount() <= executed);

@@ -184,6 +184,7 @@ public final class Durability {
       store.append(entry);
     }
     syncWanted |= entry instanceof OutputProduced || entry instanceof PoweredOff;
+    syncWanted |= entry instanceof Control control && control.command() == Command.RESET;
     if (entry instanceof Control control && control.command() == Command.CHECKPOINT) {
       checkpointPositions.addLast(logs ? store.end() : UNSTORED);
     }

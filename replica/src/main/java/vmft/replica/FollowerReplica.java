@@ -101,6 +101,15 @@ public final class FollowerReplica extends Replica {
       ProtocolSettings settings,
       ReplicaPorts ports,
       Consumer<LogEntry> trace) {
+    this(new GuardedMachine(machine), own, settings, ports, trace);
+  }
+
+  private FollowerReplica(
+      GuardedMachine machine,
+      MachineIdentity own,
+      ProtocolSettings settings,
+      ReplicaPorts ports,
+      Consumer<LogEntry> trace) {
     super(machine, ports, new Milestones(machine, ports));
     this.settings = settings;
     this.trace = stored(trace, ports);

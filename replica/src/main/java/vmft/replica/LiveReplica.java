@@ -60,6 +60,7 @@ public final class LiveReplica extends Replica {
   final DiskHandOver diskHandOver;
   private final SnapshotSender snapshots;
   private final DebugControl debugging;
+  private final OrderedReset reset = new OrderedReset();
 
   /** The watchdog, or null if the host does not watch its guest. */
   private final Watchdog watchdog;
@@ -104,7 +105,7 @@ public final class LiveReplica extends Replica {
   record Past(LiveDisk disk, LoggedFrames frames, AddressObserver address, long consoleTaken) {}
 
   LiveReplica(
-      ReplayableMachine machine,
+      GuardedMachine machine,
       ReplicaPorts ports,
       Milestones milestones,
       LiveProtocol protocol,
@@ -233,6 +234,17 @@ public final class LiveReplica extends Replica {
   }
 
   /**
+   * Presses the reset button.
+   *
+   * @param answer learns when no takeover can undo that; never, if this replica ends first
+   */
+  public void reset(Consumer<Optional<Objection>> answer) {
+    if (reset.order(answer)) {
+      command(Command.RESET, milestones.now);
+    }
+  }
+
+  /**
    * Lets the backup continue the machine, as an operator wants; see {@link LiveProtocol#handOver}.
    *
    * @param answer learns, within seconds, why that is given up; empty if it has begun
@@ -310,6 +322,7 @@ public final class LiveReplica extends Replica {
     }
     diskHandOver.flushForBackup();
     passOnLog(now, ran);
+    reset.confirmIf(protocol::isPermanent);
     ports.tether().afterTurn(this);
     diskHandOver.openOncePaired();
     if (ran || sending) {
@@ -377,7 +390,7 @@ public final class LiveReplica extends Replica {
   private void advanceStore(long now) {
     if (durability.exists()) {
       long ticks = Math.max(clock.ticksAt(now), clock.seenTicks());
-      protocol.onStored(durability.advance(now, protocol.logEnd(), run.horizon(), ticks));
+      protocol.onStored(durability.advance(now, protocol.logEnd(), machine.horizon(), ticks));
     }
   }
 
@@ -386,7 +399,7 @@ public final class LiveReplica extends Replica {
    */
   @Override
   public boolean needsTurn(long now) {
-    return state() != ReplicaState.PRIMARY || (!guestIsIdle && !run.isShared());
+    return state() != ReplicaState.PRIMARY || (!guestIsIdle && !machine.isShared());
   }
 
   private long guestDue(long now) {
@@ -532,7 +545,9 @@ public final class LiveReplica extends Replica {
   }
 
   LogPosition record(LogEntry entry) {
-    return protocol.append(entry, disk.forBackup(entry));
+    LogPosition position = protocol.append(entry, disk.forBackup(entry));
+    reset.onRecorded(entry, position);
+    return position;
   }
 
   private void recordOutputs(Iterable<Output> unlogged) {
@@ -617,7 +632,7 @@ public final class LiveReplica extends Replica {
   // ---- what others see -------------------------------------------------------------------------
 
   public ReplayableMachine machine() {
-    return machine;
+    return machine.stopped();
   }
 
   public DebugControl debugging() {

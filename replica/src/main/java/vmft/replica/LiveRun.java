@@ -7,12 +7,10 @@ import vmft.replay.ReplayableMachine;
 
 /**
  * The run of a live guest from one stop to the next. If the protocol {@linkplain
- * LiveProtocol#sharesRun shares} it, other threads use the replica meanwhile. They must not touch
- * the machine, so they learn its count from here.
+ * LiveProtocol#sharesRun shares} it, other threads use the replica meanwhile. {@link
+ * GuardedMachine} keeps them away from the machine.
  */
 final class LiveRun {
-  private static final long NOT_SHARED = Long.MIN_VALUE;
-
   /**
    * The time to a batch within which a run ends at a count, and not at an alarm. The guest usually
    * stands before then, and the alarm's thread would have woken up twice for nothing.
@@ -22,17 +20,14 @@ final class LiveRun {
   /** The length of such a run, which is some tenths of a millisecond. */
   private static final long SHORT_RUN_INSTRUCTIONS = 250_000;
 
-  private final ReplayableMachine machine;
+  private final GuardedMachine machine;
   private final ReplicaPorts ports;
   private final LiveProtocol protocol;
-
-  /** The count at which the present shared run has begun. */
-  private long sharedFrom = NOT_SHARED;
 
   /** When the present run must end, whatever other threads do meanwhile. */
   private long endsAt;
 
-  LiveRun(ReplayableMachine machine, ReplicaPorts ports, LiveProtocol protocol) {
+  LiveRun(GuardedMachine machine, ReplicaPorts ports, LiveProtocol protocol) {
     this.machine = machine;
     this.ports = ports;
     this.protocol = protocol;
@@ -54,30 +49,21 @@ final class LiveRun {
       ports.stopGuestAt(deadline);
       return machine.run(limit);
     }
-    sharedFrom = machine.count();
     boolean isShort = deadline - now <= SHORT_RUN_THRESHOLD && !protocol.isBusy();
+    ReplayableMachine running = machine.beginSharedRun();
     ports.beginSharedRun();
     try {
       ports.stopGuestAt(isShort ? endsAt : deadline); // only now, because it may ring at once
-      return machine.run(isShort ? Math.min(limit, sharedFrom + SHORT_RUN_INSTRUCTIONS) : limit);
+      return running.run(
+          isShort ? Math.min(limit, machine.horizon() + SHORT_RUN_INSTRUCTIONS) : limit);
     } finally {
       ports.endSharedRun();
-      sharedFrom = NOT_SHARED;
+      machine.endSharedRun();
     }
   }
 
   /** Sends the batches that are due in a shared run, and returns when to call this again. */
   long sendBatches(long now) {
-    return Math.min(protocol.duringRun(now, sharedFrom), endsAt);
-  }
-
-  /** Whether the guest runs right now, on another thread than the caller's. */
-  boolean isShared() {
-    return sharedFrom != NOT_SHARED;
-  }
-
-  /** The count up to which the log is complete. It lacks the clock reads of a run until its end. */
-  long horizon() {
-    return isShared() ? sharedFrom : machine.count();
+    return Math.min(protocol.duringRun(now, machine.horizon()), endsAt);
   }
 }

@@ -34,9 +34,11 @@ public record LiveStart(ReplayableMachine machine, Checkpoint from, Consumer<Log
   public LiveReplica unprotected(
       long epochNanos, DigestSchedule digests, ReplicaPorts ports, long now) {
     GuestClock clock = startMachine(epochNanos, now);
-    Milestones milestones = new Milestones(machine, ports);
+    GuardedMachine guarded = new GuardedMachine(machine);
+    Milestones milestones = new Milestones(guarded, ports);
     LiveProtocol protocol = LiveProtocol.unprotected(clock, stored(trace, ports), milestones);
-    return new LiveReplica(machine, ports, milestones, protocol, clock, digests, past(ports));
+    return new LiveReplica(
+        guarded, ports, milestones, protocol, clock, digests, past(guarded, ports));
   }
 
   /**
@@ -50,13 +52,14 @@ public record LiveStart(ReplayableMachine machine, Checkpoint from, Consumer<Log
       ReplicaPorts ports,
       long now) {
     GuestClock clock = startMachine(identity.powerOnEpochNanos(), now);
-    Milestones milestones = new Milestones(machine, ports);
+    GuardedMachine guarded = new GuardedMachine(machine);
+    Milestones milestones = new Milestones(guarded, ports);
     LiveProtocol protocol =
         LiveProtocol.elected(
             protectedFirst, identity, servers, settings, clock, stored(trace, ports), milestones);
     LiveReplica live =
         new LiveReplica(
-            machine, ports, milestones, protocol, clock, DigestSchedule.OFF, past(ports));
+            guarded, ports, milestones, protocol, clock, DigestSchedule.OFF, past(guarded, ports));
     live.diskHandOver.openLater(identity.term());
     if (from != null) {
       live.announceConfiguredAddress(now);
@@ -74,9 +77,9 @@ public record LiveStart(ReplayableMachine machine, Checkpoint from, Consumer<Log
     return clock;
   }
 
-  private LiveReplica.Past past(ReplicaPorts ports) {
+  private LiveReplica.Past past(GuardedMachine guarded, ReplicaPorts ports) {
     long consoleTaken = from == null ? 0 : from.consoleTaken();
     return new LiveReplica.Past(
-        LiveDisk.of(machine, ports), new LoggedFrames(), new AddressObserver(), consoleTaken);
+        LiveDisk.of(guarded, ports), new LoggedFrames(), new AddressObserver(), consoleTaken);
   }
 }

@@ -19,7 +19,6 @@ import vmft.protocol.Rejection;
 import vmft.protocol.ReplicaProtocol;
 import vmft.protocol.ReplicaState;
 import vmft.protocol.TermHolder;
-import vmft.replay.ReplayableMachine;
 import vmft.store.ConsoleTail;
 import vmft.tas.TestAndSet.Verdict;
 
@@ -31,12 +30,12 @@ import vmft.tas.TestAndSet.Verdict;
  * nanoseconds and never decrease from call to call.
  */
 public abstract sealed class Replica permits LiveReplica, FollowerReplica {
-  final ReplayableMachine machine;
+  final GuardedMachine machine;
   final ReplicaPorts ports;
   final Milestones milestones;
   final Durability durability;
 
-  Replica(ReplayableMachine machine, ReplicaPorts ports, Milestones milestones) {
+  Replica(GuardedMachine machine, ReplicaPorts ports, Milestones milestones) {
     this.machine = machine;
     this.ports = ports;
     this.milestones = milestones;
@@ -51,13 +50,13 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
   /** Reports the steps of a replica's life to the operator, and marks them in its trace. */
   static final class Milestones implements Lifecycle.Listener {
     private final ReplicaPorts ports;
-    private final ReplayableMachine machine;
+    private final GuardedMachine machine;
     final OutputMarks outputs;
     long now;
     private long lastMessageAt;
     private boolean clientsWait;
 
-    Milestones(ReplayableMachine machine, ReplicaPorts ports) {
+    Milestones(GuardedMachine machine, ReplicaPorts ports) {
       this.machine = machine;
       this.outputs = new OutputMarks(ports.marks());
       this.ports = ports;
@@ -86,7 +85,7 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
     @Override
     public void onTransition(ReplicaState from, ReplicaState to, String reason) {
       markOf(from, to)
-          .ifPresent(it -> ports.marks().mark(it, 0, machine.count(), reason.getBytes(UTF_8)));
+          .ifPresent(it -> ports.marks().mark(it, 0, machine.horizon(), reason.getBytes(UTF_8)));
       switch (to) {
         case CLAIMING_TO_STAY_LIVE -> report(Milestone.Kind.SUSPECTED, reason);
         case CLAIMING_TO_TAKE_OVER -> {

@@ -2,8 +2,10 @@ package vmft.replica;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import vmft.device.disk.DiskRequest;
@@ -25,8 +27,11 @@ final class SharedDiskBackupReads extends SharedDisk {
   /** Outstanding reads whose data goes into the log. */
   private final Set<Long> racing = new HashSet<>();
 
-  /** Outstanding reads of which some data was left out of the log. */
-  private final Set<Long> leftOut = new HashSet<>();
+  /**
+   * Outstanding reads of which some data was left out of the log, by number. A write is released
+   * during a shared run, when the machine cannot be asked for them.
+   */
+  private final Map<Long, DiskRequest> leftOut = new HashMap<>();
 
   /** Reads that the backup may not have completed, by count. */
   private final Deque<CompletedRead> aheadOfBackup = new ArrayDeque<>();
@@ -47,7 +52,9 @@ final class SharedDiskBackupReads extends SharedDisk {
   void onNew(DiskRequest request) {
     for (DiskRequest other : machine.diskRequests()) {
       if (other.number() < request.number()) {
-        readInRace(request, other).filter(read -> !leftOut.contains(read)).ifPresent(racing::add);
+        readInRace(request, other)
+            .filter(read -> !leftOut.containsKey(read))
+            .ifPresent(racing::add);
       }
     }
     super.onNew(request);
@@ -72,15 +79,14 @@ final class SharedDiskBackupReads extends SharedDisk {
       return entry; // writes do not wait for a joining backup, so it would read too late
     }
     if (entry instanceof DiskData data && !joining && !racing.contains(data.request())) {
-      leftOut.add(data.request());
+      machine.diskRequest(data.request()).ifPresent(read -> leftOut.put(read.number(), read));
       return data.withoutBytes();
     }
     if (entry instanceof DiskDone done) {
       racing.remove(done.request());
-      if (leftOut.remove(done.request())) {
-        machine
-            .diskRequest(done.request())
-            .ifPresent(read -> aheadOfBackup.add(new CompletedRead(read, done.count())));
+      DiskRequest read = leftOut.remove(done.request());
+      if (read != null) {
+        aheadOfBackup.add(new CompletedRead(read, done.count()));
       }
     }
     return entry;
@@ -106,8 +112,7 @@ final class SharedDiskBackupReads extends SharedDisk {
   private boolean maySubmit(DiskRequest change) {
     return unprotected
         || (aheadOfBackup.stream().noneMatch(read -> read.request().overlaps(change))
-            && leftOut.stream()
-                .noneMatch(read -> machine.diskRequest(read).filter(change::overlaps).isPresent()));
+            && leftOut.values().stream().noneMatch(change::overlaps));
   }
 
   @Override

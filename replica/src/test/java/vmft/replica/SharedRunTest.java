@@ -1,11 +1,17 @@
 package vmft.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.lang.reflect.Array;
+import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.Message.Acknowledgement;
@@ -13,11 +19,15 @@ import vmft.channel.Message.Batch;
 import vmft.channel.Message.Welcome;
 import vmft.channel.ReplicaId;
 import vmft.core.Term;
+import vmft.device.disk.DiskRequest;
 import vmft.device.disk.RemoteDisk.Use;
+import vmft.log.LogEntry;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
+import vmft.protocol.Objection;
 import vmft.protocol.ProtocolSettings;
 import vmft.protocol.ReplicaState;
+import vmft.replay.ReplayableMachine;
 import vmft.replay.ScriptedMachine;
 import vmft.store.Store;
 import vmft.store.StoreFolder;
@@ -29,7 +39,7 @@ class SharedRunTest {
   private static final MachineIdentity IDENTITY =
       new MachineIdentity(new Term("machine", 1), "image", "memory=1", "engine", 0);
 
-  private final ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SEPARATE);
+  private ScriptedMachine machine = new ScriptedMachine().withDisk(Use.SEPARATE);
   private final RecordedPorts ports = new RecordedPorts();
   private LiveReplica replica;
 
@@ -42,6 +52,7 @@ class SharedRunTest {
     replica.onMessage(ReplicaId.NONE, new Welcome(), 0);
     acknowledge(LogPosition.START, 0);
     turn(0);
+    replica.onDiskOpened(0);
     assertThat(replica.state()).isEqualTo(ReplicaState.PRIMARY);
     machine.prints(10, "first").prints(10, "second").prints(10, "third");
     turn(MS);
@@ -82,6 +93,62 @@ class SharedRunTest {
     turn(3 * MS);
     assertThat(replica.state()).isEqualTo(ReplicaState.CLAIMING_TO_STAY_LIVE);
     assertThat(ports.transmitted).isEmpty();
+  }
+
+  @Test
+  void everyCallToTheMachineThrowsDuringASharedRun() {
+    GuardedMachine guarded = new GuardedMachine(machine);
+    guarded.beginSharedRun();
+    for (Method method : ReplayableMachine.class.getMethods()) {
+      Object[] arguments =
+          Stream.of(method.getParameterTypes())
+              .map(type -> Array.get(Array.newInstance(type, 1), 0))
+              .toArray();
+      if (!method.getName().equals("requestStop")) {
+        assertThatThrownBy(() -> method.invoke(guarded, arguments), "%s", method)
+            .hasRootCauseMessage("machine used during a shared run: from=0");
+      }
+    }
+  }
+
+  /** A read of more than 64 KiB reaches the guest in several turns, with runs between them. */
+  @Test
+  void writeIsReleasedDuringARunWhileAReadIsHalfDelivered() {
+    machine = new ScriptedMachine().withDisk(Use.SHARED_BACKUP_READS);
+    protectAndPrint();
+    DiskRequest read = machine.ask(DiskRequest.Operation.READ, 0, 4096);
+    replica.disk().submitNew();
+    replica.record(new LogEntry.DiskData(machine.count(), read.number(), 0, new byte[512]));
+    DiskRequest elsewhere = machine.ask(DiskRequest.Operation.WRITE, 8192, 512);
+    DiskRequest overlapping = machine.ask(DiskRequest.Operation.WRITE, 512, 512);
+    assertThat(ports.takeSubmitted()).containsExactly(read.number());
+    machine.block(
+        10,
+        running -> {
+          replica.disk().release(elsewhere);
+          replica.disk().release(overlapping);
+        });
+    turn(3 * MS);
+    assertThat(ports.takeSubmitted()).containsExactly(elsewhere.number());
+  }
+
+  @Test
+  void resetIsConfirmedOnlyOnceTheBackupHasIt() {
+    protectAndPrint();
+    List<Optional<Objection>> answers = new ArrayList<>();
+    LogPosition before = replica.logEnd();
+    replica.reset(answers::add);
+    machine.plain(10).plain(10).plain(10);
+    turn(4 * MS);
+    replica.reset(answers::add);
+    acknowledge(before, 5 * MS);
+    turn(20 * MS);
+    assertThat(machine.applied()).filteredOn(LogEntry.Control.class::isInstance).hasSize(1);
+    assertThat(answers).isEmpty();
+
+    acknowledge(replica.logEnd(), 21 * MS);
+    turn(21 * MS);
+    assertThat(answers).containsExactly(Optional.empty(), Optional.empty());
   }
 
   /** A recovery would run up to a later count, and miss the clock reads on its way. */

@@ -40,7 +40,7 @@ final class Network {
   void sendHeartbeat(Role from, Heartbeat heartbeat) {
     sendDatagram(() -> {
       if (world.faults.heartbeatsArrive()) {
-        world.host(from.other()).deposit((to, now) -> to.onHeartbeat(heartbeat, now));
+        world.host(from.other()).depositHeartbeat(heartbeat);
       }
     });
   }

@@ -7,6 +7,7 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.channel.Message.Refusal;
 import vmft.channel.ReplicaId;
@@ -71,7 +72,7 @@ final class SimHost {
   /** Whether the last turn has ended a shared run, so that the next one probably has one, too. */
   private boolean hasShared;
 
-  /** An acknowledgement, which another thread can apply during a shared run. */
+  /** An acknowledgement or a heartbeat, which another thread can apply during a shared run. */
   private record Urgent(Deposit arrival) implements Deposit {
     @Override
     public void applyTo(Replica replica, long now) {
@@ -174,6 +175,10 @@ final class SimHost {
       inbox.addLast(deposit);
       wake();
     }
+  }
+
+  void depositHeartbeat(Heartbeat heartbeat) {
+    deposit(new Urgent((to, now) -> to.onHeartbeat(heartbeat, now)));
   }
 
   /**

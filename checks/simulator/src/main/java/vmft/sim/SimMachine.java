@@ -51,6 +51,7 @@ public class SimMachine implements ReplayableMachine {
   private boolean poweredOff;
   private boolean dead;
   private boolean stopRequested;
+  private Runnable otherThread;
   private long count;
   private long epochNanos;
   private long blockEnd;
@@ -114,11 +115,25 @@ public class SimMachine implements ReplayableMachine {
       if (guest.is(Illness.State.CRASHED)) {
         return die();
       }
+      Runnable interloper = otherThread;
+      otherThread = null;
+      if (interloper != null) {
+        interloper.run();
+      }
       if (poweredOff || !newFrames.isEmpty() || (hasDisk() && disk.hasOutputs()) || answersFull) {
         collectOutputs();
         return StopReason.ATTENTION;
       }
     }
+  }
+
+  /**
+   * Lets another thread act once in the middle of the next run, after its first block.
+   *
+   * @param action null for none
+   */
+  public void duringNextRun(Runnable action) {
+    otherThread = action;
   }
 
   private StopReason die() {

@@ -157,7 +157,13 @@ class SimPorts implements ReplicaPorts {
   }
 
   @Override
+  public void beginSharedRun() {
+    host.machine().duringNextRun(host::useSharedRun);
+  }
+
+  @Override
   public void endSharedRun() {
+    host.machine().duringNextRun(null);
     host.useSharedRun();
   }
 

@@ -3,6 +3,7 @@ package vmft.cli;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,6 +33,11 @@ import vmft.run.Orders;
 final class RestartCommand extends Subcommand {
   /** Timeout for the replica to take the order. */
   private static final Duration ORDER_TIMEOUT = Duration.ofSeconds(15);
+
+  /** Timeout for a reset, with a takeover between busy hosts. */
+  private static final Duration RESET_TIMEOUT = Duration.ofSeconds(60);
+
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the machine.")
   private String name;
@@ -83,12 +89,37 @@ final class RestartCommand extends Subcommand {
     return machine.checkup().filter(it -> it.machine().has(Blueprint::hasServices)).isPresent();
   }
 
-  private void reset(FoundMachine machine) {
-    ReplicaReport live = machine.live();
+  /** Repeats the order at the next primary, if this one ends before its backup has the reset. */
+  private void reset(FoundMachine machine) throws InterruptedException {
+    long end = System.nanoTime() + RESET_TIMEOUT.toNanos();
+    Optional<String> doubt = orderReset(machine, machine.live());
+    while (doubt.isPresent()) {
+      if (System.nanoTime() - end > 0) {
+        throw new VmftException(
+            Failure.UNREACHABLE,
+            Program.named("the reset of %s is not confirmed: %s; see ./vmft status")
+                .formatted(name, doubt.get()));
+      }
+      Thread.sleep(RETRY_PAUSE);
+      FoundMachine present;
+      ReplicaReport live;
+      try {
+        present = tls.machines(_ -> {}).findExact(machine.id());
+        live = present.live();
+      } catch (VmftException e) { // as during a takeover
+        doubt = Optional.of(e.getMessage());
+        continue;
+      }
+      doubt = orderReset(present, live);
+    }
+  }
+
+  /** Returns why the reset may not have happened. */
+  private Optional<String> orderReset(FoundMachine machine, ReplicaReport live) {
     ReplicaRequest order = new ReplicaRequest(ReplicaRequest.Kind.RESET, null);
-    String obstacle;
+    ReplicaReport answer;
     try {
-      ReplicaReport answer =
+      answer =
           machine.checkup().isEmpty()
               ? ControlSocket.ask(live.process(), order, ORDER_TIMEOUT)
               : Orders.give(
@@ -97,14 +128,14 @@ final class RestartCommand extends Subcommand {
                   machine.list().hosts().orElseThrow().machine(machine.name()),
                   order,
                   ORDER_TIMEOUT);
-      obstacle = answer.obstacle();
     } catch (IOException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+    if (answer.obstacle() != null && answer.status().state().isLive()) {
       throw new VmftException(
-          Failure.UNREACHABLE, "cannot reset %s: %s".formatted(name, e.getMessage()), e);
+          Failure.FAILED, "%s is unchanged: %s".formatted(name, answer.obstacle()));
     }
-    if (obstacle != null) {
-      throw new VmftException(Failure.FAILED, "%s is unchanged: %s".formatted(name, obstacle));
-    }
+    return Optional.ofNullable(answer.obstacle());
   }
 
   private void restartServices(FoundMachine machine, Machines machines)

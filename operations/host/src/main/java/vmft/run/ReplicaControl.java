@@ -67,6 +67,9 @@ public final class ReplicaControl implements Responder, AutoCloseable {
    */
   private static final long CHANGE_SECONDS = 10;
 
+  /** The timeout of a reset, which is longer than {@code vmft restart} waits for one answer. */
+  private static final long RESET_SECONDS = 60;
+
   private static final long POLL_MILLIS = 2;
   private static final String NO_SUCH_ORDER = "it takes no such order, or runs another machine";
 
@@ -256,7 +259,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         case REPROTECT -> change(LiveReplica::reprotect);
         case RESET ->
             MachineConfig.parse(machine.configuration()).restarts()
-                ? press(Command.RESET)
+                ? report(obstacle(replica.reset(), RESET_SECONDS))
                 : report("it has --no-reboot, so a reset would switch it off");
         case POWER_OFF -> press(Command.POWER_OFF);
         case POWER_BUTTON ->
@@ -280,7 +283,9 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     }
   }
 
-  /** Lets both replicas carry out a command at the same count. A backup would keep it for later. */
+  /**
+   * Presses a button that a takeover may forget. The caller repeats it until the machine is off.
+   */
   private ReplicaReport press(Command button) {
     if (!replica.status().state().isLive()) {
       return report("this replica does not run the machine");
@@ -296,7 +301,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
       throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CHANGE_SECONDS);
     ReplicaStatus before = replica.status();
-    String obstacle = obstacle(replica.change(change));
+    String obstacle = obstacle(replica.change(change), CHANGE_SECONDS);
     if (obstacle != null) {
       return report(obstacle);
     }
@@ -309,10 +314,10 @@ public final class ReplicaControl implements Responder, AutoCloseable {
     return report(null);
   }
 
-  private static String obstacle(CompletableFuture<Optional<Objection>> answer)
+  private static String obstacle(CompletableFuture<Optional<Objection>> answer, long seconds)
       throws InterruptedException {
     try {
-      return answer.get(CHANGE_SECONDS, TimeUnit.SECONDS).map(Objection::text).orElse(null);
+      return answer.get(seconds, TimeUnit.SECONDS).map(Objection::text).orElse(null);
     } catch (ExecutionException | TimeoutException e) {
       return "the replica does not answer";
     }
@@ -325,7 +330,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
       if (!Files.isWritable(folder)) {
         return report("cannot write to the folder " + folder);
       }
-      String obstacle = obstacle(replica.checkSaving());
+      String obstacle = obstacle(replica.checkSaving(), CHANGE_SECONDS);
       if (obstacle != null) {
         return report(obstacle);
       }

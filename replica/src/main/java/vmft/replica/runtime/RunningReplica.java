@@ -562,6 +562,12 @@ public final class RunningReplica implements AutoCloseable {
     return answer;
   }
 
+  /** See {@link LiveReplica#reset}. Completes with an objection if this replica ends first. */
+  public CompletableFuture<Optional<Objection>> reset() {
+    return change(LiveReplica::reset)
+        .applyToEither(agent.whenEnded().thenApply(_ -> ENDED), it -> it);
+  }
+
   public boolean hasEnded() {
     return agent.hasEnded();
   }

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.channel.Message.Acknowledgement;
@@ -59,7 +60,12 @@ final class DurablePorts implements ReplicaPorts {
     private ReplicaId id;
 
     void receive(Message message) {
-      incoming.send(delay(), () -> own.deposit((to, now) -> onMessage(message, to, now)));
+      ObjLongConsumer<Replica> arrival = (to, now) -> onMessage(message, to, now);
+      incoming.send(
+          delay(),
+          message instanceof Acknowledgement
+              ? () -> own.deliver(arrival)
+              : () -> own.deposit(arrival));
     }
 
     private void onMessage(Message message, Replica to, long now) {
@@ -174,7 +180,7 @@ final class DurablePorts implements ReplicaPorts {
     End channel = channels.get(id);
     if (channel != null && own.node.deliversTo(channel.other.replica().node)) {
       DurableReplica other = channel.other.replica();
-      world.queue.after(delay(), () -> other.deposit((to, now) -> to.onHeartbeat(heartbeat, now)));
+      world.queue.after(delay(), () -> other.deliver((to, now) -> to.onHeartbeat(heartbeat, now)));
     }
   }
 
@@ -238,6 +244,22 @@ final class DurablePorts implements ReplicaPorts {
           own.deposit((to, now) -> to.onInput(new Input.DiskAnswered(answer)));
         };
     requests.send(delay(), own.whileAlive(execution));
+  }
+
+  @Override
+  public boolean canShareRuns() {
+    return world.sharesRuns;
+  }
+
+  @Override
+  public void beginSharedRun() {
+    own.machine.duringNextRun(own::useSharedRun);
+  }
+
+  @Override
+  public void endSharedRun() {
+    own.machine.duringNextRun(null);
+    own.useSharedRun();
   }
 
   @Override

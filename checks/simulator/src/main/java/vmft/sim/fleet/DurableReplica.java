@@ -105,6 +105,17 @@ final class DurableReplica extends SimReplica {
   private long busyUntil;
   private long wakeAt = Long.MAX_VALUE;
 
+  /** Whether the last turn has had a shared run, so that the next one probably has one, too. */
+  private boolean hasShared;
+
+  /** Something that another thread can apply during a shared run. */
+  private record Urgent(ObjLongConsumer<Replica> arrival) implements ObjLongConsumer<Replica> {
+    @Override
+    public void accept(Replica to, long now) {
+      arrival.accept(to, now);
+    }
+  }
+
   DurableReplica(ReplicaProcess process, ReplicaLifecycle lifecycle) {
     super(process, lifecycle);
     random = world.random.fork();
@@ -251,7 +262,7 @@ final class DurableReplica extends SimReplica {
   }
 
   private Store heard(Store store) {
-    store.listen(() -> deposit(Replica::onStore));
+    store.listen(() -> deliver(Replica::onStore));
     return store;
   }
 
@@ -363,6 +374,20 @@ final class DurableReplica extends SimReplica {
     }
   }
 
+  /** Like {@link #deposit}, for an acknowledgement, a heartbeat or news of the store. */
+  void deliver(ObjLongConsumer<Replica> urgent) {
+    deposit(new Urgent(urgent));
+  }
+
+  /** Does what other threads do while the guest runs. */
+  void useSharedRun() {
+    hasShared = true;
+    while (isAlive() && inbox.peekFirst() instanceof Urgent) {
+      inbox.removeFirst().accept(replica, now());
+    }
+    var _ = replica.duringRun(now());
+  }
+
   private void wakeAt(long due) {
     long when = Math.max(Math.max(due, busyUntil), world.now());
     if (when < wakeAt) {
@@ -375,7 +400,9 @@ final class DurableReplica extends SimReplica {
     if (scheduled != wakeAt) {
       return;
     }
-    while (isAlive() && !inbox.isEmpty()) {
+    boolean waitsForRun = hasShared && inbox.stream().allMatch(Urgent.class::isInstance);
+    hasShared = false;
+    while (isAlive() && !inbox.isEmpty() && !waitsForRun) {
       inbox.removeFirst().accept(replica, Math.max(world.now(), busyUntil));
     }
     if (!isAlive()) {

@@ -62,6 +62,7 @@ public final class FleetSimulation {
     }
     world = new World(random, nodes, bugs, story);
     world.onlyPairs = focus == Focus.PAIRS || (focus == Focus.FLEET && seed % 10 == 9);
+    world.sharesRuns = seed % 16 == 13;
     world.reportsChanges = (focus == Focus.FLEET || focus == Focus.STORES) && seed % 10 != 0;
     world.reportsObstacles = world.reportsChanges && !world.onlyPairs && seed % 10 != 7;
     world.reportsUsedBytes = seed % 10 != 8;

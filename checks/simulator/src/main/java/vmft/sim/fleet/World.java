@@ -54,6 +54,9 @@ final class World {
   /** Whether replicas have no names, like those of release 1.0.0, and so at most one backup. */
   boolean onlyPairs;
 
+  /** Whether other threads use a durable primary while its guest runs. */
+  boolean sharesRuns;
+
   /** Whether hosts can wait for changes. */
   boolean reportsChanges;
 
@@ -105,6 +108,7 @@ final class World {
     log = other.log;
     durables = other.durables;
     onlyPairs = other.onlyPairs;
+    sharesRuns = other.sharesRuns;
     reportsChanges = other.reportsChanges;
     reportsObstacles = other.reportsObstacles;
     reportsUsedBytes = other.reportsUsedBytes;
