@@ -22,6 +22,10 @@
       <artifactId>netty-handler</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <dependency>
       <groupId>vmft</groupId>
       <artifactId>vmft-testing</artifactId>
     </dependency>

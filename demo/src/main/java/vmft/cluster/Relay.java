@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import vmft.channel.HostAndPort;
 import vmft.core.Daemon;
+import vmft.tls.Owner;
 
 /**
  * A network link that can fail: forwards TCP connections and datagrams to a server.
@@ -83,6 +84,10 @@ public final class Relay implements AutoCloseable {
     try {
       while (true) {
         Socket client = listener.accept();
+        if (!Owner.hasOpened(client)) { // the server would take a stranger for this process
+          closeQuietly(client);
+          continue;
+        }
         try {
           Socket upstream = new Socket(server.getAddress(), server.getPort());
           Connection connection = new Connection(client, upstream);
@@ -103,6 +108,11 @@ public final class Relay implements AutoCloseable {
       try {
         DatagramPacket packet = new DatagramPacket(buffer, buffer.length);
         from.receive(packet);
+        if (!Owner.hasSent(
+            (InetSocketAddress) packet.getSocketAddress(),
+            (InetSocketAddress) from.getLocalSocketAddress())) {
+          continue;
+        }
         if (from == clientSide) {
           lastClient = packet.getSocketAddress();
         }

@@ -25,6 +25,7 @@ import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import jdk.net.ExtendedSocketOptions;
 
 /** What all servers and clients share: threads, sockets, and error messages for people. */
@@ -65,18 +66,27 @@ public final class Sockets {
    * Prepares a TCP server; {@link #bind} starts it.
    *
    * @param newcomers limits the connections that have not sent a valid message yet
-   * @param accept sets up each new connection
+   * @param entrance sees each new connection first, and refuses it before anything is read; see
+   *     {@link TlsSettings#accepting}
+   * @param accept sets up the other connections
    */
   public static ServerBootstrap server(
-      EventLoopGroup threads, Newcomers newcomers, Consumer<Channel> accept) {
+      EventLoopGroup threads,
+      Newcomers newcomers,
+      Predicate<Channel> entrance,
+      Consumer<Channel> accept) {
     return new ServerBootstrap()
         .group(threads)
         .channelFactory(DirectSocket.Server::new)
         .childOption(ChannelOption.TCP_NODELAY, true)
         .childHandler(
             initializer(connection -> {
-              accept.accept(connection);
-              newcomers.add(connection);
+              if (entrance.test(connection)) {
+                accept.accept(connection);
+                newcomers.add(connection);
+              } else {
+                var _ = connection.close();
+              }
             }));
   }
 

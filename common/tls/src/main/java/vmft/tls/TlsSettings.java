@@ -22,6 +22,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -29,8 +30,9 @@ import javax.net.ssl.X509TrustManager;
 import vmft.core.Program;
 
 /**
- * This host's certificate, and which connections use it. Connections of a host to itself are plain.
- * All others use TLS 1.3, and both ends show a certificate of an authority that the other trusts.
+ * This host's certificate, and which connections use it. Connections of a host to itself are plain,
+ * and only for their {@link Owner}. All others use TLS 1.3, and both ends show a certificate of an
+ * authority that the other trusts.
  *
  * <p>A server asks with the address it listens on, a client with the address it connects to. What
  * counts is the address as the user wrote it. A host name is never local, although Debian resolves
@@ -238,6 +240,18 @@ public final class TlsSettings {
   }
 
   /**
+   * Whether connections at this address are only for the {@link Owner}, because they are plain
+   * although the user has not asked for that.
+   */
+  public boolean isOnlyForOwner(InetSocketAddress address) {
+    boolean only = use == Use.BETWEEN_HOSTS && isLocal(address);
+    if (only) {
+      Owner.prepare();
+    }
+    return only;
+  }
+
+  /**
    * Resolves the address of a server, which may block. Debian maps a host's own name to 127.0.1.1,
    * where other hosts cannot connect. A server with such a name listens on all addresses.
    */
@@ -276,17 +290,24 @@ public final class TlsSettings {
 
   /**
    * Prepares a server. Apply the result to each connection that it accepts, before any other
-   * handler is added.
+   * handler is added. It returns false for a connection to refuse.
    *
    * @throws TlsException if this host has no usable certificate
    */
-  public Consumer<Channel> accepting(InetSocketAddress listen) {
+  public Predicate<Channel> accepting(InetSocketAddress listen) {
     if (!protects(listen)) {
-      return connection -> {};
+      return admittingUsers(listen);
     }
     SslContext context = serverContext();
-    return connection ->
-        TlsHandshakeHandler.add(connection, context.newEngine(connection.alloc()), HANDSHAKES);
+    return connection -> {
+      TlsHandshakeHandler.add(connection, context.newEngine(connection.alloc()), HANDSHAKES);
+      return true;
+    };
+  }
+
+  /** Like {@link #accepting}, for a server that begins TLS by itself. */
+  public Predicate<Channel> admittingUsers(InetSocketAddress listen) {
+    return isOnlyForOwner(listen) ? Owner::hasOpened : _ -> true;
   }
 
   /**
@@ -295,7 +316,9 @@ public final class TlsSettings {
    * @throws TlsException if this host has no usable certificate
    */
   public Consumer<Channel> connecting(InetSocketAddress to) {
-    if (!protects(to)) {
+    if (isOnlyForOwner(to)) {
+      return connection -> connection.pipeline().addLast(new OwnServerHandler());
+    } else if (!protects(to)) {
       return connection -> {};
     }
     SslContext context = clientContext();

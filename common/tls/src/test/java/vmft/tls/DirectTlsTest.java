@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
-import java.util.function.Consumer;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -42,10 +41,13 @@ class DirectTlsTest {
     TlsSettings tls = TlsSettings.everywhere(CertificateAuthority.in(folder).certify(List.of("a")));
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     CompletableFuture<Channel> accepted = new CompletableFuture<>();
-    Consumer<Channel> accept = tls.accepting(anyPort).andThen(accepted::complete);
     Channel listener =
         Sockets.bind(
-            Sockets.server(thread, new Newcomers(Duration.ofHours(1)), accept)
+            Sockets.server(
+                    thread,
+                    new Newcomers(Duration.ofHours(1)),
+                    tls.accepting(anyPort),
+                    accepted::complete)
                 .childOption(ChannelOption.SO_SNDBUF, 64 << 10),
             anyPort);
     Socket plain = new Socket();

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.channel.HostAndPort;
@@ -36,7 +36,6 @@ public final class ChannelServer implements AutoCloseable {
   private static final int MAX_NAMED_PARTNERS = 3;
 
   private final EventLoopGroup network = Sockets.thread("channel-server");
-  private final Consumer<Channel> encryption;
   private final Function<LogChannel, LogChannel.Listener> onPartner;
   private final Newcomers newcomers;
   private final Visitors visitors;
@@ -46,11 +45,9 @@ public final class ChannelServer implements AutoCloseable {
   private final List<LogChannel> partners = new CopyOnWriteArrayList<>();
 
   private ChannelServer(
-      Consumer<Channel> encryption,
       Duration helloTimeout,
       Responder answers,
       Function<LogChannel, LogChannel.Listener> onPartner) {
-    this.encryption = encryption;
     this.newcomers = new Newcomers(helloTimeout);
     this.visitors = new Visitors(answers);
     this.onPartner = onPartner;
@@ -82,11 +79,12 @@ public final class ChannelServer implements AutoCloseable {
       Function<LogChannel, LogChannel.Listener> onPartner)
       throws IOException {
     InetSocketAddress socketAddress = address.toListenAddress();
-    ChannelServer server =
-        new ChannelServer(tls.accepting(socketAddress), helloTimeout, answers, onPartner);
+    Predicate<Channel> entrance = tls.accepting(socketAddress);
+    ChannelServer server = new ChannelServer(helloTimeout, answers, onPartner);
     server.socket =
         Sockets.bind(
-            Sockets.server(server.network, server.newcomers, server::accept), socketAddress);
+            Sockets.server(server.network, server.newcomers, entrance, server::accept),
+            socketAddress);
     return server;
   }
 
@@ -104,7 +102,6 @@ public final class ChannelServer implements AutoCloseable {
   }
 
   private void accept(Channel connection) {
-    encryption.accept(connection);
     LogChannel channel =
         new LogChannel(connection, 0, (InetSocketAddress) connection.remoteAddress());
     channel.setListener(new Newcomer(connection, channel));

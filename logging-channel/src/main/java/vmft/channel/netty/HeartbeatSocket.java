@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -21,7 +22,9 @@ import org.slf4j.LoggerFactory;
 import vmft.channel.Heartbeat;
 import vmft.channel.HostAndPort;
 import vmft.core.Daemon;
+import vmft.tls.Owner;
 import vmft.tls.Sockets;
+import vmft.tls.TlsSettings;
 
 /**
  * Sends and receives heartbeats over UDP. Datagrams may be lost, duplicated or reordered; invalid
@@ -63,6 +66,7 @@ public final class HeartbeatSocket implements AutoCloseable {
    * Opens a socket.
    *
    * @param address with port 0, the operating system chooses one; see {@link #port()}
+   * @param tls decides whether other users of this computer are heard
    * @param keys returns the secrets shared with the present partners; none if heartbeats are not
    *     authenticated. See {@link LogChannel#heartbeatKey}.
    * @param listener receives each heartbeat and its sender's address, on the network thread. It
@@ -70,6 +74,7 @@ public final class HeartbeatSocket implements AutoCloseable {
    */
   public static HeartbeatSocket open(
       HostAndPort address,
+      TlsSettings tls,
       Supplier<List<byte[]>> keys,
       BiConsumer<Heartbeat, InetSocketAddress> listener)
       throws IOException {
@@ -78,7 +83,12 @@ public final class HeartbeatSocket implements AutoCloseable {
     try {
       socket.bind(own).configureBlocking(false);
       HeartbeatSocket opened = new HeartbeatSocket(socket, keys);
-      Daemon.start("heartbeat", () -> opened.receive(listener));
+      Predicate<InetSocketAddress> isHeard =
+          tls.isOnlyForOwner(own)
+              ? sender ->
+                  Owner.hasSent(sender, new InetSocketAddress(own.getAddress(), opened.port()))
+              : _ -> true;
+      Daemon.start("heartbeat", () -> opened.receive(isHeard, listener));
       return opened;
     } catch (IOException | UnresolvedAddressException e) {
       socket.close();
@@ -86,12 +96,14 @@ public final class HeartbeatSocket implements AutoCloseable {
     }
   }
 
-  private void receive(BiConsumer<Heartbeat, InetSocketAddress> listener) {
+  private void receive(
+      Predicate<InetSocketAddress> isHeard, BiConsumer<Heartbeat, InetSocketAddress> listener) {
     ByteBuffer datagram = ByteBuffer.allocate(MAX_BYTES);
     while (arrivals.isOpen()) {
       try {
         arrivals.select(ready -> {});
-        if (socket.receive(datagram.clear()) instanceof InetSocketAddress sender) {
+        if (socket.receive(datagram.clear()) instanceof InetSocketAddress sender
+            && isHeard.test(sender)) {
           authenticate(datagram.flip())
               .flatMap(Heartbeat::decode)
               .ifPresent(heartbeat -> listener.accept(heartbeat, sender));

@@ -19,6 +19,7 @@ import vmft.channel.Heartbeat;
 import vmft.channel.Heartbeat.Sender;
 import vmft.channel.HostAndPort;
 import vmft.core.Term;
+import vmft.tls.TlsSettings;
 
 @Timeout(300)
 class HeartbeatSocketTest {
@@ -77,7 +78,8 @@ class HeartbeatSocketTest {
   void reportsPortInUse() throws Exception {
     try (HeartbeatSocket holder = open()) {
       HostAndPort taken = new HostAndPort("127.0.0.1", holder.port());
-      assertThatThrownBy(() -> HeartbeatSocket.open(taken, List::of, (beat, from) -> {}))
+      assertThatThrownBy(() ->
+              HeartbeatSocket.open(taken, TlsSettings.LOCAL_ONLY, List::of, (beat, from) -> {}))
           .isInstanceOf(IOException.class)
           .hasMessageStartingWith("cannot listen on " + taken + ": ");
     }
@@ -100,7 +102,10 @@ class HeartbeatSocketTest {
 
   private HeartbeatSocket open(byte[]... keys) throws IOException {
     return HeartbeatSocket.open(
-        FREE_PORT, () -> List.of(keys), (beat, from) -> heard.add(new Heard(beat, from)));
+        FREE_PORT,
+        TlsSettings.LOCAL_ONLY,
+        () -> List.of(keys),
+        (beat, from) -> heard.add(new Heard(beat, from)));
   }
 
   private static InetSocketAddress address(HeartbeatSocket socket) {

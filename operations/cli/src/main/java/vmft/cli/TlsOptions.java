@@ -27,7 +27,8 @@ public final class TlsOptions {
 
   @Option(
       names = "--insecure",
-      description = "Connect to other hosts without TLS. Everyone on the network is trusted.")
+      description =
+          "Connect to other hosts without TLS. Everyone on the network, and every user of this computer, is trusted.")
   private boolean insecure;
 
   private TlsSettings settings;

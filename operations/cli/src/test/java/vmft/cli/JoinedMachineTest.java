@@ -320,7 +320,8 @@ class JoinedMachineTest {
   private static void failToJoinAfterManyHeartbeats(RunningReplica live) throws Exception {
     CompletableFuture<Message> answer = new CompletableFuture<>();
     try (ChannelClient client = new ChannelClient(TlsSettings.LOCAL_ONLY);
-        HeartbeatSocket beats = HeartbeatSocket.open(ANY_PORT, List::of, (beat, from) -> {})) {
+        HeartbeatSocket beats =
+            HeartbeatSocket.open(ANY_PORT, TlsSettings.LOCAL_ONLY, List::of, (beat, from) -> {})) {
       client
           .connect(live.address(), 0, Duration.ofSeconds(20), answersTo(answer))
           .send(new Join("flags", 0));
@@ -361,7 +362,8 @@ class JoinedMachineTest {
 
   /** If a replica believed them, it would send its own heartbeats to the wrong address. */
   private static void forgeHeartbeats(HostAndPort replica) throws IOException {
-    try (HeartbeatSocket stranger = HeartbeatSocket.open(ANY_PORT, List::of, (beat, from) -> {})) {
+    try (HeartbeatSocket stranger =
+        HeartbeatSocket.open(ANY_PORT, TlsSettings.LOCAL_ONLY, List::of, (beat, from) -> {})) {
       for (Heartbeat.Sender sender : Heartbeat.Sender.values()) {
         stranger.send(
             new Heartbeat(new Term("test", 1_000), sender, 1_000_000),

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import vmft.core.Daemon;
+import vmft.tls.Owner;
 
 /** Waits for gdb on this computer. One gdb at a time can look at a machine. */
 public final class GdbListener implements AutoCloseable {
@@ -27,9 +28,13 @@ public final class GdbListener implements AutoCloseable {
     return server.getLocalPort();
   }
 
-  /** Waits for the next gdb. */
+  /** Waits for the next gdb of this user. */
   public Connection accept() throws IOException {
     Socket socket = server.accept();
+    while (!Owner.hasOpened(socket)) {
+      socket.close();
+      socket = server.accept();
+    }
     socket.setTcpNoDelay(true);
     return new Connection(socket);
   }

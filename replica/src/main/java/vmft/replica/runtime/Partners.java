@@ -83,7 +83,7 @@ final class Partners implements AutoCloseable {
         ChannelServer.listen(
             wanted, tls, answers, channel -> new PartnerConnection(this, agent, channel));
     HostAndPort own = new HostAndPort(wanted.host(), server.port());
-    heartbeats = HeartbeatSocket.open(own, this::heartbeatKeys, this::onHeartbeat);
+    heartbeats = HeartbeatSocket.open(own, tls, this::heartbeatKeys, this::onHeartbeat);
     address = own.forOtherHosts();
   }
 

@@ -1,6 +1,7 @@
 package vmft.tas.raft;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -186,7 +187,13 @@ public final class ArbiterServer implements AutoCloseable {
     storage = openStorage(directory, member, group);
     callbacks = new Callbacks(group, member, tls, notes);
     requests = new Requests(group, tls, callbacks, internals.elections);
-    port = new SharedPort(encryption, requests);
+    port =
+        new SharedPort(
+            encryption,
+            encryption == null
+                && tls.isOnlyForOwner(
+                    InetSocketAddress.createUnresolved(member.host(), member.port())),
+            requests);
     Rivals rivals = new Rivals(group, member, tls, storage);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,

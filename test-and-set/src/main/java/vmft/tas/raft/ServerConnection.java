@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import vmft.core.Daemon;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tls.Newcomers;
+import vmft.tls.Owner;
 import vmft.tls.TlsSettings;
 
 /**
@@ -67,7 +68,11 @@ final class ServerConnection implements AutoCloseable {
   private void receive(Member server, boolean encrypted, TlsSettings tls) {
     try {
       socket.setTcpNoDelay(true);
-      socket.connect(new InetSocketAddress(server.host(), server.port()));
+      InetSocketAddress address = new InetSocketAddress(server.host(), server.port());
+      socket.connect(address);
+      if (!encrypted && tls.isOnlyForOwner(address)) {
+        Owner.requireServer(address, socket.getLocalSocketAddress());
+      }
       // A server of gRPC would end the handshake without "h2", and so hide what it is.
       Socket stream = encrypted ? tls.encrypt(socket, server.host(), Frame.PROTOCOL, "h2") : socket;
       stream.getOutputStream().write(ByteBuffer.allocate(4).putInt(Frame.HELLO).array());

@@ -28,6 +28,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.util.ConcurrentUtils;
 import org.apache.ratis.util.NettyUtils;
 import vmft.tls.Newcomers;
+import vmft.tls.Owner;
 
 /**
  * The port of a server. The first bytes of a connection show whether it carries a client's {@link
@@ -64,12 +65,14 @@ final class SharedPort implements ServerInterceptor, AutoCloseable {
 
   private final Newcomers newcomers = new Newcomers(Newcomers.TIMEOUT);
   private final SslContext encryption;
+  private final boolean isOnlyForOwner;
   private final Requests requests;
 
   /**
    * @param encryption null for a group without TLS
    */
-  SharedPort(SslContext encryption, Requests requests) {
+  SharedPort(SslContext encryption, boolean isOnlyForOwner, Requests requests) {
+    this.isOnlyForOwner = isOnlyForOwner;
     this.encryption = encryption;
     this.requests = requests;
   }
@@ -94,6 +97,10 @@ final class SharedPort implements ServerInterceptor, AutoCloseable {
     public void channelRead(ChannelHandlerContext listener, Object accepted) {
       Channel connection = (Channel) accepted;
       InetSocketAddress client = (InetSocketAddress) connection.remoteAddress();
+      if (isOnlyForOwner && !Owner.hasOpened(client, connection.localAddress())) {
+        connection.unsafe().closeForcibly(); // it has no thread yet
+        return;
+      }
       connection.config().setAllocator(UnpooledByteBufAllocator.DEFAULT); // a pool takes megabytes
       connection.pipeline().addLast(new FirstBytes(listener));
       var unused = workers.next().register(connection);

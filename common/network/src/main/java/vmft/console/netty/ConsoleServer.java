@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.console.ConsoleHistory;
@@ -61,7 +61,7 @@ public final class ConsoleServer implements AutoCloseable {
   private boolean closing;
 
   private ConsoleServer(
-      InetSocketAddress address, Consumer<Channel> encryption, ConsoleHistory history)
+      InetSocketAddress address, Predicate<Channel> entrance, ConsoleHistory history)
       throws IOException {
     this.history = history;
     this.listener =
@@ -69,8 +69,8 @@ public final class ConsoleServer implements AutoCloseable {
             Sockets.server(
                 thread,
                 newcomers,
+                entrance,
                 connection -> {
-                  encryption.accept(connection);
                   Sockets.limitQueue(connection, QUEUE_BYTES);
                   connection.pipeline().addLast(ConsoleClient.codec(), new Console());
                 }),

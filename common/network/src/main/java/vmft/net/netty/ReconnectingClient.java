@@ -136,7 +136,7 @@ public class ReconnectingClient {
 
   private final class Connection extends SimpleChannelInboundHandler<byte[]> {
     private String end =
-        "the server closed the connection without an answer (does it require certificates?)";
+        "the server closed the connection without an answer (is it another user's, or does it require certificates?)";
 
     Connection() {
       super(byte[].class);

@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -96,11 +97,11 @@ public final class SwitchServer implements AutoCloseable {
   public record PortStatus(int number, boolean silent, long framesDropped, long framesFenced) {}
 
   private SwitchServer(
-      InetSocketAddress address, Consumer<Channel> encryption, Optional<Path> captureDirectory)
+      InetSocketAddress address, Predicate<Channel> entrance, Optional<Path> captureDirectory)
       throws IOException {
     this.thread = Sockets.thread("switch");
     this.captureDirectory = captureDirectory;
-    this.listener = listen(thread, newcomers, address, encryption, TcpPort::new);
+    this.listener = listen(thread, newcomers, address, entrance, TcpPort::new);
   }
 
   /** Accepts connections that carry frames, and gives each a new handler. */
@@ -108,15 +109,13 @@ public final class SwitchServer implements AutoCloseable {
       EventLoopGroup thread,
       Newcomers newcomers,
       InetSocketAddress address,
-      Consumer<Channel> encryption,
+      Predicate<Channel> entrance,
       Supplier<ChannelHandler> handlers)
       throws IOException {
     Consumer<Channel> accept =
-        connection -> {
-          encryption.accept(connection);
-          connection.pipeline().addLast(Sockets.fewerFlushes(), frameCodec(), handlers.get());
-        };
-    return Sockets.bind(Sockets.server(thread, newcomers, accept), address);
+        connection ->
+            connection.pipeline().addLast(Sockets.fewerFlushes(), frameCodec(), handlers.get());
+    return Sockets.bind(Sockets.server(thread, newcomers, entrance, accept), address);
   }
 
   /** A switch that gets its connections from {@link #adopt}. */

@@ -325,8 +325,8 @@ class SwitchTest {
       out.write(frame(CLIENT, GUEST, 60));
       out.writeInt(60);
       out.write(new byte[10]);
+      assertThat(a.next()).hasSize(60);
     }
-    assertThat(a.next()).hasSize(60);
     await(() -> server.ports().size() == 1);
     assertThat(a.received).isEmpty();
   }

@@ -12,8 +12,8 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.DelimiterBasedFrameDecoder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -47,7 +47,7 @@ public final class WebServer implements AutoCloseable {
   private final Function<String, Page> pages;
 
   private WebServer(
-      InetSocketAddress address, Consumer<Channel> encryption, Function<String, Page> pages)
+      InetSocketAddress address, Predicate<Channel> entrance, Function<String, Page> pages)
       throws IOException {
     this.pages = pages;
     this.local = address.getAddress() != null && address.getAddress().isLoopbackAddress();
@@ -57,8 +57,8 @@ public final class WebServer implements AutoCloseable {
             Sockets.server(
                 thread,
                 newcomers,
+                entrance,
                 connection -> {
-                  encryption.accept(connection);
                   connection
                       .pipeline()
                       .addLast(
@@ -78,7 +78,11 @@ public final class WebServer implements AutoCloseable {
    */
   public static WebServer listen(
       InetSocketAddress address, TlsSettings tls, Function<String, Page> pages) throws IOException {
-    return new WebServer(address, tls.admittingObservers().accepting(address), pages);
+    // The operator names this port for monitoring, which runs as another user.
+    return new WebServer(
+        address,
+        tls.protects(address) ? tls.admittingObservers().accepting(address) : _ -> true,
+        pages);
   }
 
   public int port() {

@@ -100,7 +100,8 @@ public final class NbdServer implements AutoCloseable {
     try {
       server.listener =
           Sockets.bind(
-              Sockets.server(server.loops, server.newcomers, server::accept)
+              Sockets.server(
+                      server.loops, server.newcomers, tls.admittingUsers(address), server::accept)
                   .childOption(ChannelOption.RECVBUF_ALLOCATOR, RECEIVE_BUFFERS),
               address);
       return server;
