@@ -26,6 +26,7 @@ import vmft.cluster.Programs;
 import vmft.cluster.VmftProcess;
 import vmft.core.Folders;
 import vmft.event.Event;
+import vmft.net.LoopbackPorts;
 import vmft.net.Publication;
 import vmft.net.gateway.GatewayUplink;
 import vmft.net.netty.SwitchServer;
@@ -162,7 +163,8 @@ final class Workbench implements AutoCloseable {
     try (SwitchServer ethernet =
             SwitchServer.start(anyPort, TlsSettings.LOCAL_ONLY, Optional.empty());
         GatewayUplink uplink =
-            GatewayUplink.start(ports, GatewayUplink.Site.SINGLE_SWITCH, ethernet, progress)) {
+            GatewayUplink.start(
+                ports, LoopbackPorts.ALL, GatewayUplink.Site.SINGLE_SWITCH, ethernet, progress)) {
       List<String> all =
           Programs.concat(options, List.of("--switch=" + HostAndPort.of(ethernet.address())));
       return guarded ? runPair(guest, all, all, client) : run(guest, all, () -> 0, client);

@@ -27,7 +27,7 @@ public final class OptionGroups implements IHelpSectionRenderer {
       --workdir --sysctl --refresh
       Health checks: --health-cmd --health-interval --health-timeout --health-retries \
       --health-start-period --health-start-interval --no-healthcheck
-      Network: --publish --address --gateway --dns --bridge --switch --mac
+      Network: --publish --host-port --address --gateway --dns --bridge --switch --mac
       Disks: --volume --volume-from --disk --disk-reads --boot-entry --card-name
       Protection: --backups --durable --keep --keep-dead --silence-limit --max-silence --digest-every \
       --full-digest-each

@@ -374,7 +374,7 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
       throw VmftException.badInput(
           (services.bridge() == null ? "--switch" : "--bridge")
               + Program.named(
-                  " cannot be combined with --nat, --publish or --tap; give those to ./vmft"
+                  " cannot be combined with --nat, --publish, --host-port or --tap; give those to ./vmft"
                       + " switch"));
     }
     try {

@@ -45,6 +45,7 @@ import vmft.host.records.HostRecord;
 import vmft.host.records.Setting;
 import vmft.json.Json;
 import vmft.mail.ServicesReport;
+import vmft.net.LoopbackPorts;
 import vmft.protocol.Roster;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.ReplicaStatus.Tolerance;
@@ -229,6 +230,10 @@ final class StatusCommand extends Subcommand {
       checkup.promise().ifPresent(it -> println("  " + it.sentence()));
     }
     checkup.machine().blueprint().ifPresent(it -> println("  architecture: " + it.architecture()));
+    LoopbackPorts hostPorts = checkup.machine().hostPorts();
+    if (!hostPorts.ranges().isEmpty()) {
+      println("  its guest reaches these ports of a host's 127.0.0.1: " + hostPorts);
+    }
     Optional<String> images =
         checkup
             .holder()

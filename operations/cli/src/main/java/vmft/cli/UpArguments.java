@@ -17,6 +17,7 @@ import vmft.host.commands.ServiceOperator;
 import vmft.host.files.Blueprints;
 import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
+import vmft.net.LoopbackPorts;
 import vmft.run.MachineOffer.Services;
 import vmft.service.ArchitectureChoice;
 
@@ -37,7 +38,8 @@ record UpArguments(
     Consumer<String> notes) {
   /** What a detached machine takes besides its settings. */
   private static final Set<String> DETACHED =
-      Set.of("--switch", "--bridge", "--certs", "--insecure", DeathOption.NAME);
+      Set.of(
+          "--switch", "--bridge", "--certs", "--insecure", DeathOption.NAME, LoopbackPorts.OPTION);
 
   /** What a machine on one computer takes besides that, and besides the options of its hosts. */
   private static final Set<String> LOCAL = Set.of("--trace", "--interactive", "--dir");

@@ -12,6 +12,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import vmft.core.Program;
 import vmft.core.VmftException;
@@ -73,6 +74,8 @@ final class UpOptions {
   private List<String> typedPorts = List.of();
 
   private List<Publication> ports = List.of();
+
+  @Mixin private HostPortOption hostPorts;
 
   @Option(
       names = "--address",
@@ -376,6 +379,7 @@ final class UpOptions {
                 Set.copyOf(discardedDisks),
                 content != null)
             .withBackups(backups(local))
+            .withHostPorts(hostPorts.given())
             .changingArchitecture(changesArchitecture),
         new Operator.Sources(
             files, image, machine.separateDisk(), machine.copiedDisk().isPresent()));

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import vmft.net.LoopbackPorts;
 import vmft.net.PortRange;
 import vmft.net.Publication;
 import vmft.net.gateway.GatewayUplink;
@@ -32,6 +34,8 @@ final class UplinkOptions {
           "Forward a port or a range of this host to the guest; implies --nat. Repeatable. HOST defaults to"
               + " 127.0.0.1.")
   private List<String> ports = List.of();
+
+  @Mixin private HostPortOption hostPorts;
 
   @Option(
       names = "--tap",
@@ -61,7 +65,7 @@ final class UplinkOptions {
   }
 
   private boolean usesGateway() {
-    return nat || !ports.isEmpty();
+    return nat || !ports.isEmpty() || hostPorts.given().isPresent();
   }
 
   /**
@@ -82,7 +86,12 @@ final class UplinkOptions {
           server,
           tapUplink,
           usesGateway()
-              ? GatewayUplink.start(publications(), GatewayUplink.Site.SINGLE_SWITCH, server, notes)
+              ? GatewayUplink.start(
+                  publications(),
+                  hostPorts.given().orElse(LoopbackPorts.NONE),
+                  GatewayUplink.Site.SINGLE_SWITCH,
+                  server,
+                  notes)
               : null);
     } catch (IOException | RuntimeException e) {
       new ConnectedSwitch(server, tapUplink, null).close();

@@ -20,6 +20,7 @@ import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
 import vmft.host.records.Setting;
+import vmft.net.LoopbackPorts;
 import vmft.net.Publication;
 import vmft.net.gateway.GatewayUplink;
 import vmft.net.netty.SwitchServer;
@@ -145,7 +146,8 @@ public final class SingleSwitches implements AutoCloseable {
     try {
       return new Open(
           server,
-          GatewayUplink.start(publications, GatewayUplink.Site.SINGLE_SWITCH, server, notes),
+          GatewayUplink.start(
+              publications, LoopbackPorts.NONE, GatewayUplink.Site.SINGLE_SWITCH, server, notes),
           ports);
     } catch (IOException | RuntimeException e) {
       server.close();

@@ -14,6 +14,7 @@ import vmft.channel.HostAndPort;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
+import vmft.net.LoopbackPorts;
 import vmft.net.Publication;
 import vmft.net.gateway.GatewayUplink;
 import vmft.net.netty.GatewayServer;
@@ -82,10 +83,13 @@ final class Gateways implements AutoCloseable {
       Failed last = failed.get(machine);
       if (!open.containsKey(machine)
           && (last == null || System.nanoTime() - last.nanos > RETRY_NANOS)) {
-        open(machine, wanted.get(machine));
+        open(machine, wanted.get(machine), fleet.machine(machine).hostPorts());
       }
     }
-    open.forEach((machine, it) -> it.uplink.setMachineStopped(isStopped(fleet.machine(machine))));
+    open.forEach((machine, it) -> {
+      it.uplink.setMachineStopped(isStopped(fleet.machine(machine)));
+      it.uplink.allow(fleet.machine(machine).hostPorts());
+    });
     published = wanted.keySet().stream().map(it -> watch(fleet.machine(it))).toList();
   }
 
@@ -111,10 +115,12 @@ final class Gateways implements AutoCloseable {
             .isPresent();
   }
 
-  private void open(String machine, List<Publication> ports) {
+  private void open(String machine, List<Publication> ports, LoopbackPorts hostPorts) {
     SwitchServer own = server.newSwitch();
     try {
-      GatewayUplink uplink = GatewayUplink.start(ports, site, own, notes);
+      GatewayUplink uplink =
+          GatewayUplink.start(
+              ports, hostPorts, site, own, line -> notes.accept(machine + ": " + line));
       server.open(hosts.machine(machine), own, uplink::fault);
       open.put(machine, new Open(ports, own, uplink));
       failed.remove(machine);

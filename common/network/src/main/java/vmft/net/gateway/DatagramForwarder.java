@@ -41,6 +41,7 @@ final class DatagramForwarder {
 
   private final Poller poller;
   private final GuestLink guest;
+  private final LoopbackGuard loopback;
   private final GatewayUplink.Site site;
   private final Consumer<IOException> failures;
   private final Set<Integer> publishedPorts = new HashSet<>();
@@ -64,9 +65,14 @@ final class DatagramForwarder {
   }
 
   DatagramForwarder(
-      Poller poller, GuestLink guest, GatewayUplink.Site site, Consumer<IOException> failures) {
+      Poller poller,
+      GuestLink guest,
+      LoopbackGuard loopback,
+      GatewayUplink.Site site,
+      Consumer<IOException> failures) {
     this.poller = poller;
     this.guest = guest;
+    this.loopback = loopback;
     this.site = site;
     this.failures = failures;
   }
@@ -146,6 +152,10 @@ final class DatagramForwarder {
   }
 
   private void send(Flow flow, byte[] data, Consumer<byte[]> answers) {
+    if (loopback.refuses(flow)) {
+      guest.sendUnreachable(flow, 0, /* refused= */ true);
+      return;
+    }
     try {
       NativeSocket socket = ownFlows.get(flow);
       if (socket != null) {

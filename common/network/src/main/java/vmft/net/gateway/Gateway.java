@@ -98,6 +98,7 @@ final class Gateway implements AutoCloseable {
    */
   Gateway(
       List<Publication> publications,
+      LoopbackGuard loopback,
       GatewayUplink.Site site,
       NameServers nameServers,
       Consumer<byte[]> toSwitch,
@@ -115,8 +116,8 @@ final class Gateway implements AutoCloseable {
       throw e;
     }
     guest = new GuestLink(poller, new GatewayPort(!site.isEveryHost()), toSwitch);
-    tcp = new TcpForwarder(poller, namespace, guest, nameServers, site, this::warn);
-    datagrams = new DatagramForwarder(poller, guest, site, this::warn);
+    tcp = new TcpForwarder(poller, namespace, guest, nameServers, loopback, site, this::warn);
+    datagrams = new DatagramForwarder(poller, guest, loopback, site, this::warn);
     dns = new DnsForwarder(poller, guest, nameServers);
     try {
       publish(publications);

@@ -10,6 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.core.Daemon;
+import vmft.net.LoopbackPorts;
 import vmft.net.Publication;
 import vmft.net.netty.SwitchServer;
 
@@ -42,6 +43,7 @@ public final class GatewayUplink implements AutoCloseable {
   }
 
   private volatile List<Publication> publications;
+  private final LoopbackGuard loopback;
   private final Site site;
   private final NameServers nameServers;
   private final Consumer<String> notes;
@@ -60,20 +62,26 @@ public final class GatewayUplink implements AutoCloseable {
    * @throws IOException with one line for the user
    */
   public static GatewayUplink start(
-      List<Publication> publications, Site site, SwitchServer server, Consumer<String> notes)
+      List<Publication> publications,
+      LoopbackPorts hostPorts,
+      Site site,
+      SwitchServer server,
+      Consumer<String> notes)
       throws IOException {
     NameServers ofHost = new NameServers(Path.of("/etc/resolv.conf"));
-    return new GatewayUplink(publications, site, ofHost, server, notes);
+    return new GatewayUplink(publications, hostPorts, site, ofHost, server, notes);
   }
 
   GatewayUplink(
       List<Publication> publications,
+      LoopbackPorts hostPorts,
       Site site,
       NameServers nameServers,
       SwitchServer server,
       Consumer<String> notes)
       throws IOException {
     this.publications = publications.stream().distinct().toList();
+    this.loopback = new LoopbackGuard(hostPorts, notes);
     this.site = site;
     this.nameServers = nameServers;
     this.notes = notes;
@@ -93,7 +101,8 @@ public final class GatewayUplink implements AutoCloseable {
   }
 
   private Gateway newGateway() throws IOException {
-    return new Gateway(publications, site, nameServers, frame -> port.receiveLater(frame), notes);
+    return new Gateway(
+        publications, loopback, site, nameServers, frame -> port.receiveLater(frame), notes);
   }
 
   private void onOffered(boolean mayBorrow) {
@@ -157,6 +166,11 @@ public final class GatewayUplink implements AutoCloseable {
   public void publish(List<Publication> ports) {
     publications = ports.stream().distinct().toList();
     gateway.want(publications);
+  }
+
+  /** Changes what the guest reaches of this host's 127.0.0.1. Open TCP connections stay. */
+  public void allow(LoopbackPorts ports) {
+    loopback.allow(ports);
   }
 
   /** Why the gateway does not work now, in one line. */

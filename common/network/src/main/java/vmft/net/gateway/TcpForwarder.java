@@ -48,6 +48,7 @@ final class TcpForwarder {
   private final Namespace namespace;
   private final GuestLink guest;
   private final NameServers nameServers;
+  private final LoopbackGuard loopback;
   private final GatewayUplink.Site site;
   private final Consumer<IOException> failures;
   private final OwnConnections own = new OwnConnections();
@@ -67,12 +68,14 @@ final class TcpForwarder {
       Namespace namespace,
       GuestLink guest,
       NameServers nameServers,
+      LoopbackGuard loopback,
       GatewayUplink.Site site,
       Consumer<IOException> failures) {
     this.poller = poller;
     this.namespace = namespace;
     this.guest = guest;
     this.nameServers = nameServers;
+    this.loopback = loopback;
     this.site = site;
     this.failures = failures;
     lateAcks = new LateAcks(segment -> guest.send(segment.bytes()));
@@ -324,6 +327,10 @@ final class TcpForwarder {
 
     void start() {
       register();
+      if (loopback.refuses(flow)) {
+        refuse(Libc.ECONNREFUSED);
+        return;
+      }
       tryNextServer(Libc.EHOSTUNREACH);
       superviseHandshake();
     }

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import vmft.net.LoopbackPorts;
 import vmft.net.Publication;
 import vmft.net.Segment;
 import vmft.packet.TcpSegment;
@@ -201,7 +202,37 @@ class GatewayTest {
   }
 
   @Test
+  void guestReachesOnlyTheNamedPortsOfItsHostsLoopback() throws Exception {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    ServerSocket database = network.onHosts(() -> new ServerSocket(5432, 1, loopback));
+    DatagramSocket metrics = network.onHosts(() -> new DatagramSocket(8125, loopback));
+    InetSocketAddress ofMetrics = new InetSocketAddress("10.0.2.2", 8125);
+    for (String others : List.of("none", "5431,5433-8125,5432/udp")) {
+      network.uplinks.forEach(it -> it.allow(LoopbackPorts.parse(others)));
+      assertThatThrownBy(() -> network.inGuest(() -> new Socket("10.0.2.2", 5432)))
+          .hasMessage("Connection refused");
+      DatagramSocket socket = network.inGuest(DatagramSocket::new);
+      socket.connect(ofMetrics);
+      socket.send(new DatagramPacket(new byte[1], 1));
+      assertThatThrownBy(() -> receive(socket)).isInstanceOf(PortUnreachableException.class);
+    }
+    assertThat(network.notes)
+        .satisfiesExactly(
+            it -> assertThat(it).endsWith("To allow that, add --host-port 5432."),
+            it -> assertThat(it).endsWith("To allow that, add --host-port 8125/udp."));
+    network.notes.clear();
+
+    network.uplinks.forEach(it -> it.allow(LoopbackPorts.parse("5432,8125/udp")));
+    network.inGuest(() -> new Socket("10.0.2.2", 5432)).getOutputStream().write(42);
+    try (Socket accepted = database.accept()) {
+      assertThat(accepted.getInputStream().read()).isEqualTo(42);
+    }
+    assertEchoes(network.inGuest(DatagramSocket::new), ofMetrics, metrics, 100);
+  }
+
+  @Test
   void failuresReachTheOtherSide() throws Exception {
+    network.uplinks.forEach(it -> it.allow(LoopbackPorts.ALL));
     assertThatThrownBy(() -> network.inGuest(() -> new Socket("10.0.2.2", 9)))
         .isInstanceOf(ConnectException.class)
         .hasMessage("Connection refused");
@@ -306,6 +337,7 @@ class GatewayTest {
             network.onHosts(() ->
                 new Gateway(
                     ports,
+                    new LoopbackGuard(LoopbackPorts.NONE, note -> {}),
                     GatewayUplink.Site.everyHost(Duration.ZERO),
                     new NameServers(resolvConf),
                     frame -> {},

@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.net.GatewayPort;
+import vmft.net.LoopbackPorts;
 import vmft.net.Publication;
 import vmft.net.netty.GatewayClient;
 import vmft.net.netty.GatewayServer;
@@ -96,7 +97,7 @@ final class KernelGuest implements AutoCloseable {
         opens(
             new GatewayServer(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                TlsSettings.LOCAL_ONLY));
+                TlsSettings.INSECURE)); // its thread leaves the namespace of its clients
     SwitchServer own = opens(server.newSwitch());
     List<Publication> ports =
         Stream.of(Publication.Protocol.values())
@@ -106,6 +107,7 @@ final class KernelGuest implements AutoCloseable {
         onHosts(() ->
             new GatewayUplink(
                 ports,
+                LoopbackPorts.NONE,
                 GatewayUplink.Site.everyHost(Duration.ZERO),
                 new NameServers(resolvConf),
                 own,

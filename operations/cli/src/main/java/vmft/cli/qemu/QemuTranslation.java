@@ -469,6 +469,7 @@ public final class QemuTranslation {
       return;
     }
     run.add("--nat");
+    run.add("--host-port=all");
     for (String forward : forwards) {
       Matcher match = FORWARD.matcher(forward);
       if (!match.matches()) {

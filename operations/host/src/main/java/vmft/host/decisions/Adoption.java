@@ -124,7 +124,8 @@ public record Adoption(
     return new Adopt(
         new Description(
                 machine.version() + 1, Wanted.RUNNING, detached && !old.hasSeparateDisks(), next)
-            .withBackups(machine.wantedBackups()),
+            .withBackups(machine.wantedBackups())
+            .withHostPorts(machine.hostPorts()),
         copy,
         machine.hasReplica() ? Reliance.DESCRIPTION_AND_SILENCE : Reliance.DESCRIPTION);
   }

@@ -109,7 +109,8 @@ public sealed interface Change {
                 now.blueprint(),
                 true,
                 next,
-                now.backups()),
+                now.backups(),
+                now.hostPorts()),
             Reliance.DESCRIPTION)
         : new None();
   }

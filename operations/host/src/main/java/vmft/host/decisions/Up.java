@@ -58,7 +58,7 @@ public record Up(
       return new Refuse(refusal.get());
     }
     return checked(
-        withBackups(
+        withLiveSettings(
             switch (machine.state()) {
               case UNKNOWN, REMOVED -> ofAbsent();
               case UNDESCRIBED -> ofUndescribed();
@@ -89,21 +89,26 @@ public record Up(
                 .filter(it -> able < 3));
   }
 
-  /** The number of backups can change while the machine runs, and outlasts a boot. */
-  private Change withBackups(Change change) {
-    int count = request.backups() > 0 ? request.backups() : machine.wantedBackups();
+  /** The number of backups and the host's ports can change while it runs, and outlast a boot. */
+  private Change withLiveSettings(Change change) {
     if (change instanceof Boot boot) {
-      return new Boot(boot.next().withBackups(count), boot.copies(), boot.seed(), boot.reliance());
+      return new Boot(withLiveSettings(boot.next()), boot.copies(), boot.seed(), boot.reliance());
     }
     if (change instanceof Describe describe) {
-      return new Describe(describe.next().withBackups(count), describe.reliance());
+      return new Describe(withLiveSettings(describe.next()), describe.reliance());
     }
     return machine
         .described()
-        .filter(now -> change instanceof None && now.backups() != count)
+        .filter(now -> change instanceof None && !withLiveSettings(now).equals(now))
         .<Change>map(
-            now -> new Describe(now.changed(now.wanted()).withBackups(count), Reliance.DESCRIPTION))
+            now -> new Describe(withLiveSettings(now.changed(now.wanted())), Reliance.DESCRIPTION))
         .orElse(change);
+  }
+
+  private Description withLiveSettings(Description description) {
+    return description
+        .withBackups(request.backups() > 0 ? request.backups() : machine.wantedBackups())
+        .withHostPorts(request.hostPorts().orElse(machine.hostPorts()));
   }
 
   private Change ofAbsent() {
@@ -421,6 +426,11 @@ public record Up(
       return new Refuse(
           "--durable cannot be combined with a disk on a server, which a recovery could not take"
               + " back; use --volume instead");
+    }
+    if (!parts.usesGateways()
+        && request.hostPorts().filter(it -> !it.ranges().isEmpty()).isPresent()) {
+      return new Refuse(
+          "--host-port needs a machine with published ports; add --publish, or give the option to the machine's switch");
     }
     if (!parts.isDurable() && request.given().containsKey(Setting.KEEP)) {
       return new Refuse("--keep needs --durable");

@@ -9,6 +9,7 @@ import java.util.TreeSet;
 import vmft.host.records.Blueprint;
 import vmft.host.records.SearchDomains;
 import vmft.host.records.Setting;
+import vmft.net.LoopbackPorts;
 
 /**
  * What an operator has typed after {@code vmft up}.
@@ -21,6 +22,7 @@ import vmft.host.records.Setting;
  * @param restores whether a file replaces the content of the volume
  * @param stocked other hosts that have been given the guest
  * @param backups how many the machine should have; 0 for as many as before
+ * @param hostPorts what the guest may reach of its host's 127.0.0.1; empty for the same as before
  * @param changesArchitecture whether a machine with services may get a guest of the other one
  */
 public record UpRequest(
@@ -33,6 +35,7 @@ public record UpRequest(
     boolean restores,
     Set<String> stocked,
     int backups,
+    Optional<LoopbackPorts> hostPorts,
     boolean changesArchitecture) {
   /** Creates a request as the operator types it. */
   public UpRequest(
@@ -43,7 +46,18 @@ public record UpRequest(
       boolean discardsMemory,
       Set<String> discardedDisks,
       boolean restores) {
-    this(given, guest, detach, anew, discardsMemory, discardedDisks, restores, Set.of(), 0, false);
+    this(
+        given,
+        guest,
+        detach,
+        anew,
+        discardsMemory,
+        discardedDisks,
+        restores,
+        Set.of(),
+        0,
+        Optional.empty(),
+        false);
   }
 
   /**
@@ -60,13 +74,14 @@ public record UpRequest(
         restores,
         hosts,
         backups,
+        hostPorts,
         changesArchitecture);
   }
 
   /** Returns this request once the run that {@code --new} meant has been replaced or continued. */
   public UpRequest lapsed() {
     return new UpRequest(
-        given, guest, detach, false, false, Set.of(), false, Set.of(), backups, false);
+        given, guest, detach, false, false, Set.of(), false, Set.of(), backups, hostPorts, false);
   }
 
   public UpRequest withBackups(int count) {
@@ -80,6 +95,22 @@ public record UpRequest(
         restores,
         stocked,
         count,
+        hostPorts,
+        changesArchitecture);
+  }
+
+  public UpRequest withHostPorts(Optional<LoopbackPorts> ports) {
+    return new UpRequest(
+        given,
+        guest,
+        detach,
+        anew,
+        discardsMemory,
+        discardedDisks,
+        restores,
+        stocked,
+        backups,
+        ports,
         changesArchitecture);
   }
 
@@ -94,6 +125,7 @@ public record UpRequest(
         restores,
         stocked,
         backups,
+        hostPorts,
         changes);
   }
 

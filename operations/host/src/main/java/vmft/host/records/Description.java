@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.net.Publication;
+import vmft.net.LoopbackPorts;
 
 /**
  * What operators want of a machine. Only their commands change that.
@@ -13,6 +14,7 @@ import vmft.net.Publication;
  * @param replacing whether an {@code up} is powering the machine off in order to boot it again
  * @param next what that {@code up} wants to boot; empty if hosts can only undo it
  * @param backups how many the machine should have, 1 or 2
+ * @param hostPorts what its guest may reach of its host's 127.0.0.1
  */
 public record Description(
     long version,
@@ -21,9 +23,10 @@ public record Description(
     Blueprint blueprint,
     boolean replacing,
     Optional<Blueprint> next,
-    int backups) {
+    int backups,
+    LoopbackPorts hostPorts) {
   public Description(long version, Wanted wanted, boolean detached, Blueprint blueprint) {
-    this(version, wanted, detached, blueprint, false, Optional.empty(), 1);
+    this(version, wanted, detached, blueprint, false, Optional.empty(), 1, LoopbackPorts.NONE);
   }
 
   /** The state that hosts bring the machine into. */
@@ -42,7 +45,8 @@ public record Description(
 
   /** The next version. */
   public Description changed(Wanted state, boolean detach, Blueprint parts) {
-    return new Description(version + 1, state, detach, parts, false, Optional.empty(), backups);
+    return new Description(
+        version + 1, state, detach, parts, false, Optional.empty(), backups, hostPorts);
   }
 
   public Description changed(Wanted state) {
@@ -50,6 +54,10 @@ public record Description(
   }
 
   public Description withBackups(int count) {
-    return new Description(version, wanted, detached, blueprint, replacing, next, count);
+    return new Description(version, wanted, detached, blueprint, replacing, next, count, hostPorts);
+  }
+
+  public Description withHostPorts(LoopbackPorts ports) {
+    return new Description(version, wanted, detached, blueprint, replacing, next, backups, ports);
   }
 }

@@ -13,6 +13,7 @@ import vmft.channel.HostAndPort;
 import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.StoreRecord.State;
+import vmft.net.LoopbackPorts;
 
 /**
  * A machine, as the arbiter knows it. Decisions begin with its {@code state} and its ranked {@code
@@ -145,6 +146,11 @@ public record MachineRecord(
 
   public int wantedBackups() {
     return described().map(Description::backups).orElse(1);
+  }
+
+  /** What its guest may reach of its host's 127.0.0.1. */
+  public LoopbackPorts hostPorts() {
+    return described().map(Description::hostPorts).orElse(LoopbackPorts.NONE);
   }
 
   /** Returns the version of the machine's description, or 0 without one. */

@@ -25,6 +25,7 @@ import vmft.core.Checksum;
 import vmft.core.MachineId;
 import vmft.core.Term;
 import vmft.json.Json;
+import vmft.net.LoopbackPorts;
 import vmft.tas.Condition;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Winner;
@@ -76,8 +77,8 @@ import vmft.tls.Hosts.Host;
  *   fork                    left (a volume or a store), from (TERM:COUNT)
  *   none, or the kind of    why
  *     an obstacle
- *   running, stopped,       detached, replacing, backups, blueprint and next (digests). The
- *     removed                 arbiter frees the text of next after its grace period
+ *   running, stopped,       detached, replacing, backups, host-ports, blueprint and next (digests).
+ *     removed                 The arbiter frees the text of next after its grace period
  *   host                    votes, witness, draining, free (MiB), gateway, aside, arbiter, files,
  *                           clone, addresses, tx; disk (mount point) with its state, room (MiB) and
  *                           found (the last damage, in ms since 1970)
@@ -185,6 +186,7 @@ public final class Records {
             .put("detached", next.detached())
             .put("replacing", next.replacing() ? true : "")
             .put("backups", next.backups() > 1 ? next.backups() : "")
+            .put("host-ports", next.hostPorts().ranges().isEmpty() ? "" : next.hostPorts())
             .put("blueprint", Texts.digest(encode(next.blueprint())))
             .put("next", next.next().map(it -> Texts.digest(encode(it))).orElse(""));
     return new Write(
@@ -499,8 +501,17 @@ public final class Records {
                 blueprint,
                 fields.flag("replacing"),
                 Optional.ofNullable(blueprints.get(fields.get("next"))),
-                fields.number("backups") > 1 ? 2 : 1))
+                fields.number("backups") > 1 ? 2 : 1,
+                hostPorts(fields.get("host-ports"))))
         .findFirst();
+  }
+
+  private static LoopbackPorts hostPorts(String text) {
+    try {
+      return text.isEmpty() ? LoopbackPorts.NONE : LoopbackPorts.parse(text);
+    } catch (IllegalArgumentException _) {
+      return LoopbackPorts.NONE;
+    }
   }
 
   private static String nameOf(String address, List<Host> members) {

@@ -12,6 +12,7 @@ import vmft.host.decisions.NextStep;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Records.Write;
+import vmft.net.LoopbackPorts;
 
 class RecordsTest {
   @Test
@@ -144,7 +145,8 @@ class RecordsTest {
             Situation.blueprint(Situation.VOLUME),
             true,
             Optional.empty(),
-            2);
+            2,
+            LoopbackPorts.NONE);
     hosts.write(hosts.records.describe(hosts.machine(), replacing, Records.Reliance.NOTHING));
     assertState(hosts.claimed("off"), MachineState.REPLACING);
     assertState(hosts.wanted(Description.Wanted.REMOVED), MachineState.REMOVED);
