@@ -313,11 +313,21 @@ final class ServiceUpdate {
       up.command()
           .println(
               reasons.isEmpty()
-                  ? name + " would stay as it is."
+                  ? name
+                      + (hasLiveSettings(machine.get())
+                          ? " would stay as it is."
+                          : " would change without a boot.")
                   : "%s would have to boot again to change %s. Its connections would close."
                       .formatted(name, reasons));
     });
     return Result.SHOWN;
+  }
+
+  /** Whether the machine has those of the options that never need a boot. */
+  private boolean hasLiveSettings(MachineRecord machine) {
+    UpRequest request = up.order(local).request();
+    return request.hostPorts().orElse(machine.hostPorts()).equals(machine.hostPorts())
+        && (request.backups() == 0 || request.backups() == machine.wantedBackups());
   }
 
   @FunctionalInterface

@@ -194,6 +194,12 @@ class QemuCommandTest {
   }
 
   @Test
+  void guestReachesTheLoopbackOfItsHostAsInQemu() {
+    assertThat(translate("-netdev user,id=n -device virtio-net-device,netdev=n"))
+        .contains("--host-port=all");
+  }
+
+  @Test
   void gdbIsLetInOnlyFromThisComputer() {
     assertThat(translate("-S -gdb tcp::26000")).contains("--stopped", "--gdb=26000");
     assertThat(translate("-s")).contains("--gdb=1234");

@@ -3,8 +3,8 @@ package vmft.host.records;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import vmft.net.Publication;
 import vmft.net.LoopbackPorts;
+import vmft.net.Publication;
 
 /**
  * What operators want of a machine. Only their commands change that.

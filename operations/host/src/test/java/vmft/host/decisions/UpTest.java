@@ -21,6 +21,7 @@ import vmft.host.records.MachineRecord;
 import vmft.host.records.Setting;
 import vmft.host.records.Situation;
 import vmft.machine.Architecture;
+import vmft.net.LoopbackPorts;
 
 class UpTest {
   private static final UpRequest NEW = Situation.request(Map.of(), true);
@@ -38,6 +39,21 @@ class UpTest {
     assertThat(lost.up("a", false, NEW)).isEqualTo(new Change.None());
     assertThat(boot.copies()).containsExactly(new Copy("b", "disk"));
     assertThat(boot.seed()).isEqualTo(Change.Seed.NONE);
+  }
+
+  @Test
+  void portsOfTheHostChangeWithoutABootAndOutlastOne() {
+    LoopbackPorts database = LoopbackPorts.parse("5432");
+    UpRequest open = Situation.request(Map.of(), false).withHostPorts(Optional.of(database));
+    assertThat(refusal(Situation.protectedWith(MEMORY).up("a", true, open))).contains("--publish");
+
+    Situation at = Situation.protectedWith(Situation.PORT);
+    Change.Describe change = (Change.Describe) at.up("a", true, open);
+    at.write(at.records.describe(at.machine(), change.next(), change.reliance()));
+    assertThat(at.machine().hostPorts()).isEqualTo(database);
+    assertThat(at.up("a", true, Situation.request(Map.of(), false))).isEqualTo(new Change.None());
+    Change.Boot boot = (Change.Boot) at.claimed("off").up("a", false, NEW);
+    assertThat(boot.next().hostPorts()).isEqualTo(database);
   }
 
   @Test
