@@ -298,6 +298,18 @@ class FleetSimulationTest {
   }
 
   @Test
+  void upThatHasWonUnnoticedKeepsTheGuestForTheNextBoot() {
+    assertPassesThrough(
+        1720011267,
+        Focus.FLEET,
+        Bugs.NONE,
+        "arbiter extra 1 new",
+        "arbiter extra 2 new",
+        "command@b is done: None",
+        "extra@b .* is UNPROTECTED");
+  }
+
+  @Test
   void hostsDoNotFinishAReplacementThatGivesUpTheVolume() {
     assertPassesThrough(
         320971831,

@@ -82,6 +82,12 @@ public final class MachineCommand {
   private boolean runWasReplaced;
   private long answeredAt;
 
+  /**
+   * A new machine whose claim has lost, or has won unnoticed. Only the next read shows whether its
+   * guest may go.
+   */
+  private Optional<Blueprint> unborn = Optional.empty();
+
   public MachineCommand(LoopContext context, String name, MachineFiles files, Inputs inputs) {
     this.context = context;
     this.loop = context.loop();
@@ -155,6 +161,10 @@ public final class MachineCommand {
   /** Adds what this host's files say. */
   private Up gather(Observation seen, UpRequest request) throws IOException {
     MachineRecord machine = seen.machine();
+    if (unborn.isPresent() && !machine.has(it -> it.life().equals(unborn.get().life()))) {
+      Disposal.deleteIfEmpty(files, unborn.get());
+    }
+    unborn = Optional.empty();
     Optional<Blueprint> inherited =
         machine.description().isEmpty() ? inherited(seen) : Optional.empty();
     Optional<Blueprint> known = known(machine, inherited);
@@ -469,7 +479,7 @@ public final class MachineCommand {
     return unseeded.then(done ->
         loop.run(() -> {
           if (machine.described().isEmpty() && files.remembered().isEmpty()) {
-            Disposal.deleteIfEmpty(files, blueprint);
+            unborn = Optional.of(blueprint);
           }
         }));
   }
