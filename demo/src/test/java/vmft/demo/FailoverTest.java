@@ -2,20 +2,21 @@ package vmft.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.check.HistoryChecker;
+import vmft.cli.Main;
 import vmft.cluster.Pair;
+import vmft.core.Daemon;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.RepeatedFailover;
@@ -104,32 +105,37 @@ class FailoverTest {
   void resetHappensAlthoughThePrimaryDiesBeforeTheBackupHasIt() throws Exception {
     Pair.Settings patient = new Pair.Settings("kv", true, false, List.of("--silence-limit=60000"));
     try (Pair pair = new Pair(cluster.cluster(), folder.resolve("reset"), patient).protect()) {
-      TestCluster.await("the guest has booted", () -> boots(pair, "primary") == 1);
-      TestCluster.await(
-          "no output waits",
-          () -> pair.primary().is(it -> it.isProtected() && it.pending().heldOutputs() == 0));
-      pair.holdLog();
+      TestCluster.await("the machine is protected", pair::isProtected);
       String name = pair.primary().status().orElseThrow().machine();
-      try (UserCommand restart = UserCommand.start(folder, "restart", name, "--hard")) {
-        TestCluster.await(
-            "the primary's guest boots",
-            () -> pair.primary().is(it -> it.pending().heldOutputs() > 0));
-        pair.primary().kill();
-        assertThat(restart.await()).as(restart.err()).isZero();
-      }
-      TestCluster.await("the backup's guest boots", () -> boots(pair, "backup") == 2);
+      awaitBoots(name, 1);
+      // The command must be quick, because the primary drops a backup that replays nothing for 10
+      // s.
+      assertThat(Main.commandLine().execute("status", name)).isZero();
+      pair.holdLog();
+      CompletableFuture<Integer> restart =
+          CompletableFuture.supplyAsync(
+              () -> Main.commandLine().execute("restart", name, "--hard"),
+              Daemon.executor("restart"));
+      TestCluster.await(
+          "the output of the second boot waits",
+          () -> pair.primary().is(it -> it.pending().heldOutputs() > 0));
+      assertThat(restart).isNotDone();
+      pair.primary().kill();
+      assertThat(restart.get(2, TimeUnit.MINUTES)).isZero();
+      awaitBoots(name, 2);
     }
   }
 
-  private static long boots(Pair pair, String role) {
-    try {
-      return Files.readString(pair.console(role))
-          .lines()
-          .filter(it -> it.contains("ready"))
-          .count();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  private static void awaitBoots(String machine, int count) throws Exception {
+    long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+    long boots;
+    do {
+      try (UserCommand logs = UserCommand.start(folder, "logs", machine)) {
+        assertThat(logs.await()).as(logs.err()).isZero();
+        boots = logs.out().lines().filter(it -> it.endsWith("ready")).count();
+      }
+    } while (boots < count && System.nanoTime() < end);
+    assertThat(boots).isEqualTo(count);
   }
 
   /** The pause is reported by ./vmft demo --hand-over; here the computer may be busy. */

@@ -75,7 +75,8 @@ class OfferedMachineTest {
     Files.write(folder.resolve("disk"), content);
     List<String> run = new ArrayList<>(List.of("run", "--listen", "127.0.0.1:0"));
     for (String file : FILES) {
-      run.addAll(List.of("--" + file, folder.resolve(file).toString()));
+      run.addAll(
+          List.of("--" + file, folder.resolve(file) + (file.equals("disk") ? ",mode=cow" : "")));
     }
     run.addAll(List.of("--memory", "8", "--append", "some words"));
     run.addAll(List.of("--switch", services.cluster().switchAddress().toString()));

@@ -131,7 +131,9 @@ final class RestartCommand extends Subcommand {
     } catch (IOException e) {
       return Optional.of(String.valueOf(e.getMessage()));
     }
-    if (answer.obstacle() != null && answer.status().state().isLive()) {
+    if (answer.obstacle() != null
+        && live.status().state().isLive()
+        && answer.status().state().isLive()) {
       throw new VmftException(
           Failure.FAILED, "%s is unchanged: %s".formatted(name, answer.obstacle()));
     }
