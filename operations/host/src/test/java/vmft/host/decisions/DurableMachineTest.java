@@ -35,11 +35,12 @@ class DurableMachineTest {
     Map<Setting, String> settings = new HashMap<>(more);
     settings.put(Setting.DURABLE, Setting.YES);
     Situation at = new Situation().described(Situation.NAME, settings);
-    Holder.Running holder = Holder.running("ra", "a", Optional.of(new Copy("a", "disk")), true);
+    Optional<String> disk = Optional.ofNullable(more.get(Setting.VOLUME)).map(_ -> "disk");
+    Holder.Running holder = Holder.running("ra", "a", disk.map(it -> new Copy("a", it)), true);
     at.claimed(holder.storedIn(ON_A.id()).text() + " " + Situation.at("a"));
     BackupRecord backup =
         new BackupRecord(
-            "b", Optional.of(Situation.at("b")), Optional.of(new Copy("b", "disk")), ON_B.id());
+            "b", Optional.of(Situation.at("b")), disk.map(it -> new Copy("b", it)), ON_B.id());
     return at.write(at.records.backup(Situation.NAME, at.machine().term(), backup));
   }
 

@@ -246,7 +246,9 @@ class UpTest {
 
   @Test
   void newLeavesRunningMachineAloneAndLapses() {
-    Situation runs = Situation.protectedWith(Map.of());
+    String withoutDisk = Holder.running("ra", "a", Optional.empty(), false).text();
+    Situation runs = new Situation().described(Situation.NAME, Map.of());
+    runs.claimed(withoutDisk + " " + Situation.at("a"));
 
     assertThat(runs.up("c", true, NEW)).isEqualTo(new Change.None());
     assertThat(runs.up("c", false, NEW)).isInstanceOf(Change.Wait.class);
