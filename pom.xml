@@ -92,7 +92,7 @@
     <test.without>slow,end-to-end,campaign</test.without>
     <!-- JVM options of the tests. Few of them run for long enough to repay what C2 costs. -->
     <test.jvm.options>-Xshare:auto -XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm.options>
-    <!-- Without these, Java warns about what JNA, Netty and Protobuf do. tools/launcher/jvm.options has the same. -->
+    <!-- Without these, Java warns about what vmft, Netty and Protobuf do. tools/launcher/jvm.options has the same. -->
     <jdk.jvm.options>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jdk.jvm.options>
   </properties>
 

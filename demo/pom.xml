@@ -33,5 +33,9 @@
       <type>pom</type>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>vmft</groupId>
+      <artifactId>vmft-testing</artifactId>
+    </dependency>
   </dependencies>
 </project>

@@ -1,10 +1,10 @@
 # A web application and its database. They share one machine, so they fail over together.
 #
 #   examples/shop/build-images
-#   ./vmft up shop --arch amd64 --file examples/shop/compose.yaml --detach
+#   ./vmft up shop --file examples/shop/compose.yaml --detach
 #   curl --retry 10 --retry-all-errors localhost:8080/orders    # Python takes some seconds to start
 #   curl --data teapot localhost:8080/orders
-#   SHOP_RELEASE=1 ./vmft up shop --arch amd64 --file examples/shop/compose.yaml --detach    # an update that no client notices
+#   SHOP_RELEASE=1 ./vmft up shop --file examples/shop/compose.yaml --detach    # an update that no client notices
 services:
   web:
     image: ${IMAGES:-./images}:python

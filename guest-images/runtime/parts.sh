@@ -21,7 +21,7 @@ build_parts_of_service() {
   local packages refresh translator='' builder=build_layer
   if [[ ${1-} == --install ]]; then builder=build_installed_layer && shift; fi
   if [[ ${1-} == --translator ]]; then translator=yes && shift; fi
-  choose_image linux --name layer --service none "$@"
+  choose_image linux --name layer --service none --arch riscv64 "$@"
   packages=("${IMAGE_PACKAGES[@]}") refresh=$IMAGE_REFRESH
   choose_image runtime --arch "$IMAGE_ARCH" ${refresh:+--refresh}
   if image_is_wanted; then
@@ -71,7 +71,7 @@ add_runtime_files() {
   local log
   log=$(image_cache)/tree.log
   install -m 755 "$RUNTIME"/{prepare,request,copy,power-off,update,receive} "$1/usr/lib/vmft/"
-  install -m 644 "$RUNTIME"/{boot,changes,container,data,follow,names,names.nft,routing,sysctls,versions} "$1/usr/lib/vmft/"
+  install -m 644 "$RUNTIME"/{boot,changes,container,data,follow,guards,names,names.nft,releases,routing,sysctls,wish} "$1/usr/lib/vmft/"
   run_logged "$log" build_programs "$RUNTIME/programs" "$1/usr/lib/vmft" || fail_for_step "build the supervisor" "$log"
   rm -r "$1/usr/lib/vmft/services"
   find "$1/usr/share/vmft" -mindepth 1 ! -name follow-clock -delete

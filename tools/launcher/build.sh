@@ -39,7 +39,7 @@ output_of() {
     guests) OUTPUT=$VMFT_HOME/guest-images/build/SHA256SUMS ;;
     some_guests) OUTPUT=$GUESTS_LOG ;;
     shim) OUTPUT=$VMFT_HOME/hypervisor/target/native/libvmft.so ;;
-    java | tests) OUTPUT=${CLASS_ARCHIVE-} ;;
+    java | tests) OUTPUT=${AOT_CACHE-} ;;
     campaigns) OUTPUT=$JARS/test-class-path ;;
   esac
 }
@@ -138,7 +138,7 @@ build_shim() {
 
 build_java() {
   remove_outdated_jars
-  package_without_tests && archive_classes
+  package_without_tests && make_aot_cache
 }
 
 # Also without format check and Error Prone, and without the other two parts.
@@ -162,10 +162,10 @@ package_with_tests() {
   # Two modules at a time leave no core to C2. Without C2, the JVM would shrink its room for code. A small heap would be
   # collected all the time.
   MAVEN_OPTS="-XX:ReservedCodeCacheSize=256m -XX:+UseTransparentHugePages -XX:InitialRAMPercentage=12 -XX:NewRatio=1 ${MAVEN_OPTS-}" \
-    package_java -DskipTests "$@" && archive_classes && finish_stamp java
+    package_java -DskipTests "$@" && make_aot_cache && finish_stamp java
 }
 
-# Libraries, generated code and the names of jars may change with a pom. The libraries' archive is useless in another folder.
+# Libraries, generated code and the names of jars may change with a pom.
 remove_outdated_jars() {
   if [[ ! -e $STAMPS/java || $(head -n 1 "$STAMPS/java") != "$VMFT_HOME" ||
     -n $(find "$VMFT_HOME" -maxdepth 3 -name pom.xml -newer "$STAMPS/java") ]]; then

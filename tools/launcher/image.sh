@@ -32,7 +32,8 @@ Builds a guest from Debian's packages. Needs no root.
   --package NAME   Add a Debian package and its dependencies. Repeat for more packages.
   --name NAME      Name of the guest (default: debian, or linux, or linux-PACKAGE for the first package).
   --memory MIB     Guest memory, 96 to 4096, or on amd64 to 65536 (default: debian 512; linux 256, more for large packages).
-  --arch ARCH      Architecture: riscv64 or amd64 (default: riscv64). The default name of an amd64 guest ends in -amd64.
+  --arch ARCH      amd64 or riscv64 (default: that of the existing guest, else \$VMFT_ARCH, else amd64 if this computer can run it).
+                   With --arch amd64, the default name ends in -amd64.
   --refresh        Look for newer packages.
 
 Only for linux:
@@ -72,7 +73,7 @@ image_command() {
   fi
   case ${1-} in
     linux | debian) build_image "$@" ;;
-    --parts) shift && source_image_parts && build_parts_of_service "${@/#--amd64/--arch=amd64}" ;; # as release 1.1 calls it
+    --parts) shift && source_image_parts && build_parts_of_service "$@" ;;
     --loader) shift && source_image_parts && build_loader "$@" ;;
     symbols) shift && fetch_symbols "$@" ;;
     -h | --help) image_usage ;;
@@ -130,11 +131,12 @@ ensure_image_needs() {
 # ensure_guest_for COMMAND ARGUMENT...: builds the guest that the command boots by default.
 ensure_guest_for() {
   local arch=riscv64
-  [[ ! " $* " =~ \ --arch[\ =]amd64\  ]] || arch=amd64
+  [[ ${1-} != demo ]] || arch=$(computers_architecture)
+  [[ ! " $* " =~ \ --arch[\ =](amd64|riscv64)\  ]] || arch=${BASH_REMATCH[1]}
   case " ${*,,} " in # the topics of bench are case-insensitive
     *" --help "* | *" -h "*) ;;
     " demo linux-disk "*) ensure_linux_guest --arch "$arch" ;;
-    " demo debian "*) [[ $arch != riscv64 ]] || ensure_guest debian --name debian-demo --package postgresql --package nginx ;;
+    " demo debian "*) ensure_guest debian --arch "$arch" --name "debian-demo$(guest_suffix "$arch")" --package postgresql --package nginx ;;
     " demo linux "*) ensure_demo_guest --arch "$arch" ;;
     " bench "*) (run_java bench --check-options "${@:2}") >/dev/null || exit ;;& # its guests take minutes
     " bench"*" paper "*) ensure_bench_paper "$@" ;;&
@@ -144,14 +146,15 @@ ensure_guest_for() {
     " soak hosts"*" --bank "*) ;;
     " soak blackout "*) ensure_linux_guest --name linux-blackout --package postgresql --package redis-server ;;
     " soak hosts "* | " soak backups "* | " soak damage "* | " soak applications "* | " soak upgrade "* | " soak power"*" --postgres "*) ensure_linux_guest --package postgresql ;;
-    " soak disk "* | " soak power "* | " soak machines "* | *" --guest"*) ;;
-    " soak connections "* | " soak examples "*) ;; # builds its own, maybe with another release
+    " soak disk "* | " soak power "* | " soak machines "* | " soak network "* | *" --guest"*) ;;
+    " soak connections "* | " soak examples "*) ;; # builds its own
     " soak compilers "*)
       ensure_guest debian --arch "$arch" --name "debian-compilers$(guest_suffix "$arch")" --memory 1536 --size 8G \
         --package openjdk-21-jdk-headless --package nodejs --package gcc --package libc6-dev
       ;;
-    " soak "* | " bench"*" linux "* | " bench"*" disk "* | " bench"*" stream "*) ensure_linux_guest ;;
-    " bench"*" volume "* | " bench"*" cost "*) ensure_linux_guest --arch "$arch" ;;
+    " soak "*) ensure_linux_guest ;;
+    " bench cost --only web "* | " bench cost --only blackout "*) ;;
+    " bench"*" linux "* | " bench"*" disk "* | " bench"*" stream "* | " bench"*" volume "* | " bench"*" cost "*) ensure_linux_guest --arch "$arch" ;;
   esac
 }
 
@@ -204,9 +207,9 @@ ensure_demo_guest() {
 # In CI the Linux tests must run. Elsewhere they are skipped if the guest cannot be built, for example offline.
 ensure_test_guest() {
   if in_ci; then
-    ensure_linux_guest --package redis-server || fail 3 "CI cannot run the Linux tests: the guest linux-redis-server was not built"
+    ensure_linux_guest --arch riscv64 --package redis-server || fail 3 "CI cannot run the Linux tests: the guest linux-redis-server-riscv64 was not built"
   else
-    ensure_demo_guest || say "no Linux guest; the tests that need one will be skipped"
+    ensure_demo_guest --arch riscv64 || say "no Linux guest; the tests that need one will be skipped"
   fi
 }
 
@@ -215,7 +218,9 @@ ensure_amd64_test_guest() {
   ! has amd64 || ensure_demo_guest --arch amd64 || say "no Linux guest for amd64; the tests that need one will be skipped"
 }
 
+# A riscv64 guest gets a suffix too, so that it replaces no guest of the user's.
 ensure_linux_guest() {
+  [[ $* != *'--arch riscv64'* || $* == *--name* ]] || set -- "$@" --name "$(choose_image linux "$@" && echo "$IMAGE_NAME")-riscv64"
   ensure_guest linux "$@"
 }
 
@@ -245,15 +250,18 @@ choose_image() {
   shift
   source_image_parts
   read_image_options "$@"
+  if [[ -z $IMAGE_NAME ]]; then
+    [[ $IMAGE_KIND == debian ]] && IMAGE_NAME=debian || IMAGE_NAME=linux${IMAGE_PACKAGES[0]:+-${IMAGE_PACKAGES[0]}}
+    [[ $IMAGE_ARCH != amd64 ]] || IMAGE_NAME+=-amd64
+  fi
+  IMAGE_FOLDER=${GUESTS%%:*}/$IMAGE_NAME
   choose_architecture
   if [[ $IMAGE_KIND == debian ]]; then
-    IMAGE_NAME=${IMAGE_NAME:-debian$(guest_suffix "$IMAGE_ARCH")} IMAGE_SERVICE=none IMAGE_MEMORY=${IMAGE_MEMORY:-512} IMAGE_SIZE=${IMAGE_SIZE:-4G}
+    IMAGE_SERVICE=none IMAGE_MEMORY=${IMAGE_MEMORY:-512} IMAGE_SIZE=${IMAGE_SIZE:-4G}
     read_ssh_keys
     check_own_files
   fi
-  [[ -n $IMAGE_NAME ]] || IMAGE_NAME=linux${IMAGE_PACKAGES[0]:+-${IMAGE_PACKAGES[0]}}$(guest_suffix "$IMAGE_ARCH")
   [[ -n $IMAGE_SERVICE ]] || IMAGE_SERVICE=$(service_of_packages)
-  IMAGE_FOLDER=${GUESTS%%:*}/$IMAGE_NAME
   if [[ $IMAGE_KIND == runtime ]]; then
     # shellcheck disable=SC2034  # for packages.sh
     TOOL_PACKAGES=("${RUNTIME_PACKAGES[@]}") VOLUME_FILES+=("${RUNTIME_FILES[@]}")
@@ -270,6 +278,8 @@ choose_image() {
 # Each architecture has package lists and downloads of its own.
 choose_architecture() {
   IMAGE_CACHE=''
+  [[ -n $IMAGE_ARCH || ! -e $IMAGE_FOLDER/guest.properties ]] || IMAGE_ARCH=$(image_property kernel-version | sed 's/.*-//')
+  IMAGE_ARCH=${IMAGE_ARCH:-${VMFT_ARCH:-$(computers_architecture)}}
   case $IMAGE_ARCH in
     riscv64) ;;
     amd64)
@@ -280,6 +290,11 @@ choose_architecture() {
   esac
 }
 
+# The default for new Linux guests: amd64 if this processor has what such machines need.
+computers_architecture() {
+  (($(grep -m 1 '^flags' /proc/cpuinfo | grep -owE 'avx2|adx|aes|pclmulqdq' | wc -l) == 4)) && echo amd64 || echo riscv64
+}
+
 # guest_suffix ARCHITECTURE
 guest_suffix() {
   [[ $1 == riscv64 ]] || echo "-$1"
@@ -287,7 +302,7 @@ guest_suffix() {
 
 read_image_options() {
   IMAGE_PACKAGES=() IMAGE_SERVICE='' IMAGE_NAME='' IMAGE_MEMORY='' IMAGE_REFRESH='' IMAGE_SIZE='' IMAGE_KEYS=''
-  IMAGE_COPIES=() IMAGE_UNITS=() IMAGE_NATIVE=''
+  IMAGE_COPIES=() IMAGE_UNITS=() IMAGE_NATIVE='' IMAGE_ARCH=''
   while (($# > 0)); do
     case "$IMAGE_KIND $1" in
       *" --refresh") IMAGE_REFRESH=yes && shift && continue ;;

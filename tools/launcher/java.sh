@@ -9,7 +9,7 @@
 # Users may set VMFT_DEBUG=1 for stack traces, VMFT_EXTRA_JAVA_OPTS for more JVM options, and VMFT_UNICORN to use the Unicorn under
 # that folder.
 
-# What the build leaves behind: vmft's jars and their archives of classes, and the guests. A package has its own folders.
+# What the build leaves behind: vmft's jars and their AOT cache, and the guests. A package has its own folders.
 JARS=$VMFT_HOME/checks/lab/target
 GUESTS=$VMFT_HOME/guest-images/build
 
@@ -26,24 +26,30 @@ run_java() {
   export VMFT_NATIVE=$VMFT_HOME/hypervisor/target/native
   export VMFT_GUESTS=$GUESTS
   [[ $GUESTS == *:* ]] || VMFT_GUESTS+=:$(data_dir)/guests # guests with services are never in a clone
-  local own='' # the processes that this command starts do not get these options
+  local options own='' # the processes that this command starts do not get these options
   case ${1-} in
     # A test-and-set replica is idle until clients wait for its answer. Compile its code quickly and after a few calls.
     tas) VMFT_JAVA_OPTS+=" -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.1" ;;
-    status | ps | stop | remove | failover | unprotect | reprotect | logs | console | certs | --version | -V) own="-XX:TieredStopAtLevel=1 -Xmn32m" ;;
+    status | ps | start | restart | releases | rollback | stop | remove | failover | unprotect | reprotect | logs | console | certs | --version | -V) own="-XX:TieredStopAtLevel=1 -Xmn32m" ;;
     host) own=$HOST_OPTIONS ;;
+    protect) own=$LATE_C2 ;;
     up) [[ " $* " != *" --detach "* || " $* " == *" -- "*"--detach "* ]] || own="$LATE_C2 -Xmn32m" ;;
   esac
+  options=$VMFT_JAVA_OPTS
+  # Linking the cache's classes takes longer than such a command, which leaves its work to a running host.
+  if [[ ${1-} =~ ^(--version|-V)$ ]] || { [[ ${1-} =~ ^(status|ps|logs|exec)$ ]] && compgen -G "/tmp/vmft-${USER:-$(id -un)}/*.host" >/dev/null; }; then
+    options=${options/ -XX:AOTCache="$AOT_CACHE"/}
+  fi
   # Logs, crash reports and the files of child processes may have a guest's data. Demos and checks work in a private folder,
   # and write files there for a guest's users.
   [[ ${1-} =~ ^(demo|soak|bench)$ ]] || umask 077
   # shellcheck disable=SC2086  # options are words
-  exec "$JAVA_HOME/bin/java" $own $VMFT_JAVA_OPTS -cp "$VMFT_CLASSPATH" vmft.cli.Main "$@"
+  exec "$JAVA_HOME/bin/java" $own $options -cp "$VMFT_CLASSPATH" vmft.cli.Main "$@"
 }
 
 # export_java_command COMMAND...: what runs machines for a long time gets no simulator, fuzzer, demos and benchmarks.
 export_java_command() {
-  java_options "$CLASS_ARCHIVE"
+  java_options "$AOT_CACHE"
   class_path
   case ${1-} in
     run | up | config | start | image | exec | qemu | protect | primary | backup | host | tas | switch | disk | console | status | ps | logs) ;;
@@ -54,7 +60,7 @@ export_java_command() {
   export VMFT_CLASSPATH=$CLASS_PATH
 }
 
-# java_options ARCHIVE: sets JAVA_OPTIONS to those of jvm.options, and those that depend on this computer.
+# java_options CACHE: sets JAVA_OPTIONS to those of jvm.options, and those that depend on this computer.
 java_options() {
   local options='' line huge_pages temporary
   # Java could read the file itself, but its path may have blanks, and a running host must keep its options when the file changes.
@@ -80,7 +86,7 @@ java_options() {
     options+=" -XX:-DisplayVMOutput -XX:CompilerDirectivesFile=$VMFT_HOME/tools/launcher/compilers.json"
   fi
   if [[ -s $1 && $1 != *[[:space:]]* ]]; then
-    options+=" -XX:SharedArchiveFile=$1 -Xlog:cds=off,cds+dynamic=off,aot=off -Xlog:class+path=off"
+    options+=" -XX:AOTCache=$1 -Xlog:cds*=off,aot*=off,class+path=off"
   fi
   JAVA_OPTIONS="$options ${VMFT_EXTRA_JAVA_OPTS-}"
 }
@@ -112,8 +118,8 @@ lacks_address_space() {
   [[ $(ulimit -v) != unlimited ]]
 }
 
-# Sets CLASS_PATH, and WORKSHOP for what only demos and developers need. Libraries come first, because their archive stays valid only if the
-# class path before them stays the same. picocli leads: it looks for its classes most often.
+# Sets CLASS_PATH, and WORKSHOP for what only demos and developers need. The AOT cache is valid for any path that begins with the
+# former. picocli leads, because its classes are too old for that cache.
 class_path() {
   local jar
   WORKSHOP=''
@@ -148,8 +154,7 @@ find_jdk() {
 use_java() {
   read_java_version "$1" && ((${JDK_VERSION%%.*} >= 25)) || return
   export JAVA_HOME=$1
-  CLASS_ARCHIVE=$JARS/classes-$JDK_VERSION.jsa
-  LIBRARY_ARCHIVE=$JARS/lib/classes-$JDK_VERSION.jsa
+  AOT_CACHE=$JARS/vmft-$JDK_VERSION.aot
 }
 
 # Reads the release file, because starting a JVM takes longer than everything else the launcher does.
@@ -163,49 +168,38 @@ read_java_version() {
   [[ -n $JDK_VERSION ]]
 }
 
-# --- Archives of loaded classes (class data sharing) ---
-# A demo starts eight JVMs at once, which would spend most of their first seconds loading classes. One archive has the classes of
-# the libraries; it takes up to a minute and stays valid until a pom or the JDK changes. A small one on top has vmft's own
-# classes. The JVM ignores both if a jar has changed, so it never runs old code. vmft also runs without them: after a failure,
-# empty files prevent further attempts.
+# --- The AOT cache ---
+# A start runs four JVMs, which would spend most of their first seconds loading and linking classes. The cache has those that one
+# training run has used. The JVM ignores it if a jar has changed, so it never runs old code. vmft also runs without it: after a
+# failure, an empty file prevents further attempts.
 
-archive_classes() {
+make_aot_cache() {
   # shellcheck disable=SC2034  # for run_logged
   local PROGRESS='^$' # the output of a failover would only confuse
-  rm -f "$JARS"/classes-*
+  rm -f "$JARS"/vmft-*.aot "$JARS"/{,lib/}classes-*.jsa
   # Killed processes leave temporary files behind.
   find "$(cache_dir)/tmp" -mindepth 1 -maxdepth 1 -mtime +30 -exec rm -rf {} + 2>/dev/null || true
-  mkdir -p "$JARS/lib"
-  class_path
-  if [[ ! -e $LIBRARY_ARCHIVE ]]; then
-    say "preparing libraries for faster starts (up to a minute, once)"
-    run_logged "$JARS/archive.log" archive_libraries || : >"$LIBRARY_ARCHIVE"
-  fi
-  run_logged "$JARS/archive.log" warm_up "$LIBRARY_ARCHIVE" -XX:ArchiveClassesAtExit="$CLASS_ARCHIVE.new" ||
-    rm -f "$CLASS_ARCHIVE.new"
-  [[ -e $CLASS_ARCHIVE.new ]] || : >"$CLASS_ARCHIVE.new"
-  mv -f "$CLASS_ARCHIVE.new" "$CLASS_ARCHIVE" # whole, because others may be starting
+  say "preparing faster starts (half a minute)"
+  run_logged "$JARS/aot.log" train "$AOT_CACHE.new" && [[ -e $AOT_CACHE.new ]] || : >"$AOT_CACHE.new"
+  mv -f "$AOT_CACHE.new" "$AOT_CACHE" # whole, because others may be starting
 }
 
-# One run lists the classes that it loads; a second one writes the libraries' among them to the archive. picocli's classes are of
-# an old format, and the JVM would leave them out if it resolved their constants (@cp).
-archive_libraries() {
-  local list=$LIBRARY_ARCHIVE.list
-  warm_up '' -XX:DumpLoadedClassList="$list" --tls &&
-    grep -vE '(^| )vmft/|^@cp picocli/' "$list" >"$list.kept" &&
-    "$JAVA_HOME/bin/java" -XX:+UseSerialGC -Xshare:dump -Xlog:cds=error -XX:SharedClassListFile="$list.kept" \
-      -XX:SharedArchiveFile="$LIBRARY_ARCHIVE.new" -cp "$LIBRARIES" &&
-    mv -f "$LIBRARY_ARCHIVE.new" "$LIBRARY_ARCHIVE" && rm "$list" "$list.kept"
-}
-
-# warm_up ARCHIVE JVM-OPTION OPTION...: a host and its machine keep their files apart from the user's.
-warm_up() {
+# train CACHE: the training's machines keep their files apart from the user's.
+#
+# Profiles stay out of the cache: without a Linux to boot, they would only make the JVM compile more. So does machine code, because
+# a folder may be copied to another processor.
+train() {
   local home=$JARS/warm-up status=0
-  java_options "$1"
+  class_path
+  java_options ''
   rm -rf "$home"
+  mkdir -p "$home"
   # shellcheck disable=SC2086  # options are words
-  XDG_DATA_HOME=$home VMFT_CERTS=$home/certs VMFT_GUESTS=$GUESTS "$JAVA_HOME/bin/java" $JAVA_OPTIONS "$2" -cp "$CLASS_PATH" \
-    vmft.cli.Main warm-up --host "$home/certs" "${@:3}" || status=$?
+  XDG_DATA_HOME=$home XDG_CACHE_HOME=$home/cache VMFT_CERTS=$home/none VMFT_GUESTS=$GUESTS timeout --foreground -s KILL 10m \
+    "$JAVA_HOME/bin/java" $JAVA_OPTIONS -XX:TieredStopAtLevel=1 -XX:-AOTRecordTraining \
+    -XX:AOTMode=record -XX:AOTConfiguration="$home/training" -cp "$CLASS_PATH" vmft.cli.Main warm-up &&
+    "$JAVA_HOME/bin/java" $JAVA_OPTIONS -XX:-AOTAdapterCaching -XX:-AOTStubCaching \
+      -XX:AOTMode=create -XX:AOTConfiguration="$home/training" -XX:AOTCache="$1" -cp "$CLASS_PATH" || status=$?
   rm -rf "$home"
   return "$status"
 }

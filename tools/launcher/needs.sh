@@ -20,7 +20,7 @@ why() {
     xz) echo "xz: unpacks kernel modules" ;;
     cpio) echo "cpio: packs the guest's root file system" ;;
     ssh) echo "OpenSSH client: opens a shell in the guest" ;;
-    passt) echo "passt: publishes the ports of releases up to 1.0.0, which some tests run" ;;
+    passt) echo "passt: its pasta gives each end-to-end test a network of its own" ;;
     fakeroot) echo "fakeroot: makes the files of a disk image belong to root" ;;
     e2fsprogs) echo "e2fsprogs: creates and checks ext4 file systems" ;;
     sqfstar) echo "squashfs-tools 4.5 or later: packs the images of services into a disk" ;;
@@ -156,9 +156,7 @@ extra_needs() {
   service_needs "$@"
   case "$* " in
     *" --help "* | *" -h "*) ;;
-    "soak power "*--upgrade* | "soak upgrade "*) echo passt ;;&
     "soak power "*--postgres* | "soak backups "*) echo postgresql ;;
-    "soak connections "*--release*) echo passt ;;&
     "soak connections "*) echo ssh python3 sqfstar skopeo umoci ;;
     "soak applications "*) echo e2fsprogs sqfstar postgresql amqp-consume mosquitto_sub ;;
     "soak examples "*mosquitto*) echo mosquitto_sub ;;&
@@ -171,6 +169,7 @@ extra_needs() {
     "soak examples "*node-red*) echo npm ;;&
     "soak examples "*) echo e2fsprogs sqfstar curl ;;
     "soak machines "*) echo e2fsprogs ;;
+    "soak network "*) echo wirefilter ;;
     "soak blackout "*--without-sync*) echo cc libc ;;&
     "soak hosts "* | "soak damage "* | "soak upgrade "* | "soak blackout "*) echo e2fsprogs postgresql ;;
     "demo linux-disk "*) echo e2fsprogs cpio ;;

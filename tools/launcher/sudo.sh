@@ -30,7 +30,7 @@ own_machines() {
 # mention_sudo COMMAND...: to other users, a host of a cluster looks like an empty computer.
 mention_sudo() {
   [[ -L $SERVICE_LINK && ! -x /etc/vmft && -z ${VMFT_CERTS-} && "$* " != 'host '@(init|join)' '* ]] || return 0
-  [[ ${1-} =~ ^(status|ps|up|config|start|stop|remove|logs|console|exec|cp|failover|recover|rollback|copies|host|doctor)$ ]] || return 0
+  [[ ${1-} =~ ^(status|ps|up|config|start|stop|remove|logs|console|exec|cp|failover|recover|releases|rollback|copies|host|doctor)$ ]] || return 0
   own_machines >/dev/null || echo "vmft: this command does not see the hosts and machines of vmft.service. For those: sudo vmft $1 …" >&2
 }
 

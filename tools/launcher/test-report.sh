@@ -116,6 +116,7 @@ classes_that_may_skip() {
       anywhere) echo "$class" ;;
       no-namespaces) allows_namespaces || echo "$class" ;;
       no-root) { (("$(id -u)" == 0)) && allows_namespaces; } || echo "$class" ;;
+      no-loop) { (("$(id -u)" == 0)) && allows_namespaces && [[ -b $(losetup --find 2>/dev/null) ]]; } || echo "$class" ;;
     esac
   done < <(grep -v '^#' "$VMFT_HOME/.ci/may-skip")
 }

@@ -55,6 +55,8 @@ test_slow() {
 # Two classes at a time, each in namespaces of its own. Without namespaces they would share ports and machines, so they take turns.
 test_end_to_end() {
   local options=(-Dtest.processes=1)
+  # The verifier doubles the cost of a boot, and these tests boot the same kernel a hundred times. Amd64LinuxTest verifies it.
+  local VERIFIER=''
   ensure_test_guest
   ensure_amd64_test_guest
   ensure_test_tools
@@ -74,7 +76,7 @@ classes_tagged() {
   grep -rlF --include='*Test.java' "Tag(\"$1\")" --exclude-dir=target "$VMFT_HOME"/* | sed 's|.*/src/test/java/||' | paste -sd,
 }
 
-# run_suite NAME MAVEN-ARGUMENT...: the processes of these tests use the jars of the build, and their archive of classes.
+# run_suite NAME MAVEN-ARGUMENT...: the processes of these tests use the jars of the build, and their AOT cache.
 run_suite() {
   local suite=$1 log=$VMFT_HOME/target/test-$1.log status=0
   shift
@@ -85,7 +87,7 @@ run_suite() {
   export_java_command
   say "running the $suite tests; their output goes to $log"
   # The compiler plugin would compile each module again, because the jars of the others are new. The resources plugin would make
-  # a jar newer than the archive of its classes, and every process would start without the archive. Maven continues after a
+  # a jar newer than the AOT cache, and every process would start without that. Maven continues after a
   # failed test, so that the summary covers all modules.
   DESCRIBE_PROGRESS=describe_test_progress run_logged "$log" maven --no-transfer-progress -Dvmft.quick \
     -Dmaven.compiler.useIncrementalCompilation=false -Dmaven.resources.skip=true \
@@ -103,7 +105,7 @@ test_one() {
   # Such a test may call the launcher, which would wait for this command's lock before it builds.
   if (cd "$VMFT_HOME" && xargs grep -qE '@Tag\("(campaign|end-to-end)' <<<"$files"); then build_stale guests java; fi
   ! is_fresh tests || options=(-Dmaven.compiler.useIncrementalCompilation=false) # see run_suite
-  export_test_command "$modules"
+  export_test_command
   maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest.without=none \
     "${options[@]}" test -Dtest="$1" "${@:2}" 9<&-
   require_that_test_ran "$1"
@@ -151,26 +153,24 @@ prepare_tests() {
   : >"$TEST_START"
 }
 
+# The option that checks all code which the amd64 engine generates.
+VERIFIER=-ea:vmft.amd64.jit.verifier...
+
 # Tests start hundreds of vmft processes, most of them for seconds: too short to repay what C2 costs.
 prefer_short_runs() {
-  export VMFT_EXTRA_JAVA_OPTS="-XX:TieredStopAtLevel=1 -ea:vmft.amd64.jit.verifier... ${VMFT_EXTRA_JAVA_OPTS-}"
+  export VMFT_EXTRA_JAVA_OPTS="-XX:TieredStopAtLevel=1 $VERIFIER ${VMFT_EXTRA_JAVA_OPTS-}"
 }
 
-# export_test_command MODULES: processes of a test get the classes that Maven compiles now. They start much faster with the
-# libraries of the last build and their archive; without those, they use the test's class path.
+# Processes of a test start much faster with the jars of the last build and their AOT cache. If those are outdated, they use the
+# test's class path.
 export_test_command() {
-  local module
   prefer_short_runs
-  java_options "$LIBRARY_ARCHIVE"
-  export VMFT_JAVA_OPTS=$JAVA_OPTIONS
-  [[ -s $LIBRARY_ARCHIVE && -z $(find "$VMFT_HOME" -maxdepth 3 -name pom.xml -newer "$LIBRARY_ARCHIVE") ]] || return 0
-  class_path
-  export VMFT_CLASSPATH=$LIBRARIES
-  for module in $(modules); do
-    [[ $module == checks/lab && $1 != *lab* || $module == demo && ! $1 =~ demo|lab ]] ||
-      VMFT_CLASSPATH+=:$VMFT_HOME/$module/target/classes
-  done
-  VMFT_CLASSPATH+=$(printf ':%s' "$JARS"/lib/{HdrHistogram,postgresql}-*.jar)
+  if is_fresh java; then
+    export_java_command
+  else
+    java_options ''
+    export VMFT_JAVA_OPTS=$JAVA_OPTIONS
+  fi
 }
 
 # --- vmft test --lint ---

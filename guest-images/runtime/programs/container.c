@@ -36,13 +36,9 @@ void forget_container(struct container *container) {
   for (size_t i = 0; i < sizeof *container; i++) ((volatile char *)container)[i] = 0;
 }
 
-void check_container(struct container *container) {
+void check_container(struct container *container, bool keeps_output) {
   const struct settings *settings = container->settings;
-  if (!settings->check) {
-    start_job(&container->check, COMMAND("/usr/lib/vmft/update", "probe", container->id));
-    return;
-  }
-  char pid_file[256];
+char pid_file[256];
   FORMAT(pid_file, "%s", in_bundle(container->id, "check-pid"));
   call(SYS_unlinkat, AT_FDCWD, (long)pid_file, 0);
   if (!fork_job(&container->check)) return;
@@ -54,7 +50,9 @@ void check_container(struct container *container) {
   command[count] = NULL;
   write_text("/proc/self/oom_score_adj", "0");
   enter_cgroup(container);
-  redirect(0, 0);
+  const char *path = in_bundle(container->id, "check-output");
+  long output = keeps_output ? system_call(SYS_openat, AT_FDCWD, (long)path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600, 0, 0) : 0;
+  redirect(0, output < 0 ? 0 : output);
   become(command);
 }
 
@@ -72,7 +70,8 @@ static void begin_ending(struct container *container, int status) {
   call(SYS_unlinkat, AT_FDCWD, (long)in_bundle(name, "pid"), 0);
   if (container->settings->shares_processes) write_text(in_cgroup(name, "cgroup.kill"), "1");
   signal_job(&container->check, SIGKILL);
-  container->check = (struct job){0};
+  signal_job(&container->probe, SIGKILL);
+  container->check = container->probe = (struct job){0};
   close_syslog(&container->syslog, container->label);
   end_output(&container->output);
 }
@@ -89,6 +88,9 @@ bool next_event(struct container *container, struct event *event) {
   } else if (take_end(&container->check)) {
     event->kind = CHECKED;
     event->status = container->check.status;
+  } else if (take_end(&container->probe)) {
+    event->kind = PROBED;
+    event->status = container->probe.status;
   } else if (take_end(&container->pre_stop)) {
     event->kind = PRE_STOP_ENDED;
   } else if (container->is_ending && !container->output.pipe) {

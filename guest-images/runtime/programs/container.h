@@ -10,7 +10,7 @@ struct container {
   const struct settings *settings;
   const char *id;    // see struct post
   const char *label; // see output
-  struct job deletion, launch, first_process, check, post_start, pre_stop;
+  struct job deletion, launch, first_process, check, probe, post_start, pre_stop;
   struct output output;
   int syslog; // 0 when it is closed
   struct pressure pressure;
@@ -21,7 +21,8 @@ struct container {
 void launch_container(struct container *container);
 // Makes the structure fit for another container.
 void forget_container(struct container *container);
-void check_container(struct container *container);
+// Runs its health check. The file 'check-output' of its bundle may get the output.
+void check_container(struct container *container, bool keeps_output);
 // Kills the check, and sends a signal to its crun.
 void abort_check(const struct container *container, int signal);
 // Fills in the next thing that has happened to it. Returns false if there is none.

@@ -116,7 +116,6 @@ static bool heals(const struct turn *turn) {
 
 static void on_checked(const struct turn *turn, bool passed) {
   struct service *service = turn->service;
-  if (turn->post->trial == PROBING) turn->post->trial = passed ? PASSED : UNANSWERED;
   if (service->phase != RUNNING || service->leaves || !judge_check(&service->health, turn->settings, passed, turn->now)) return;
   if (service->health.verdict == HEALTHY) {
     service->has_been_healthy = true;
@@ -244,6 +243,7 @@ static void take(const struct turn *turn, const struct event *event) {
     case LAUNCHED: on_launched(turn); break;
     case ENDED: on_ended(turn, event->status, event->shortage); break;
     case CHECKED: on_checked(turn, event->status == 0); break;
+    case PROBED: if (turn->post->trial == PROBING) turn->post->trial = event->status == 0 ? PASSED : UNANSWERED; break;
     case PRE_STOP_ENDED: if (turn->service->stop == IN_PRE_STOP) send_stop_signal(turn); break;
     case RESTART: on_restart(turn); break;
     case WISH: on_wish(turn->machine); break;

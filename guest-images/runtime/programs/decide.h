@@ -19,11 +19,12 @@ struct event {
     VOLUME_FAILED,
     RESTART,        // an operator wants a new container. TIME follows the last of these events
     WISH,           // the plan has been replaced: at the boot, and by each update
-    STEP_ENDED,     // answers ACCEPT, FAIL, REMOVE and TIDY
+    STEP_ENDED,     // answers ACCEPT, FAIL, REMOVE, WORKS and TIDY
+    PROBED,         // answers PROBE
   } kind;
   long now;
   int service;
-  int status;             // ENDED, CHECKED
+  int status;             // ENDED, CHECKED, PROBED
   enum shortage shortage; // ENDED: the memory for whose lack Linux has killed a process meanwhile
   const char *problem;    // PREPARED; NULL if there is none
 };
@@ -34,7 +35,8 @@ struct action {
     PREPARE,
     LAUNCH,
     POST_START,
-    CHECK, // without a health check: wait until a new version listens
+    CHECK,
+    PROBE, // wait until a new container listens
     SIGNAL_CHECK,
     PRE_STOP,
     SIGNAL,
@@ -43,10 +45,11 @@ struct action {
     ACCEPT,
     FAIL,
     REMOVE,
+    WORKS,
     TIDY,
   } kind;
   int service;
-  int number; // a signal, or the status of the machine
+  int number; // a signal, or the status of the machine. FAIL: whether to withdraw the release. TIDY: whether it has failed
   char text[TEXT_BYTES];
 };
 
@@ -87,6 +90,7 @@ struct machine {
   struct update {
     enum { IDLE, RUNS, HALTS, DRAINS } state;
     bool is_busy;                // with a step
+    bool is_recorded;            // that the release works
     int removed;                 // the index of the container that this step removes, plus 1
     bool rejected[MAX_SERVICES]; // by the index in the plan
     char failure[TEXT_BYTES];

@@ -33,13 +33,25 @@ static const char *state_of(const struct machine *machine, int index, char detai
   return "waiting";
 }
 
+// Returns what people should know of a service's second container, or an empty text.
+static const char *second_container(const struct machine *machine, const char *name) {
+  for (int i = 0; i < MAX_CONTAINERS; i++) {
+    const struct post *post = &machine->posts[i];
+    if (machine->services[i].phase == FREE || post->role == SERVES || !equal(post->settings.name, name)) continue;
+    if (post->role == CANDIDATE) return "the old container serves, and a new one is on trial beside it";
+    return post->has_failed ? "its new container has failed, and stops" : "the old container keeps its connections until it stops";
+  }
+  return "";
+}
+
 #define ADD(...) (length += format(lines + length, DESCRIPTION_BYTES - length, __VA_ARGS__))
 
 // Names the first service that lacks its new version.
 static size_t describe_update(const struct machine *machine, char lines[DESCRIPTION_BYTES], size_t length) {
   const struct update *update = &machine->update;
   ADD("#version %d\n", (int)machine->plan.version);
-  if (update->state != RUNS) return update->failure[0] ? ADD("#update failed %s\n", update->failure) : length;
+  bool is_over = (update->state == IDLE || update->state == HALTS) && !update->is_busy;
+  if (is_over) return update->failure[0] ? ADD("#update failed %s\n", update->failure) : length;
   for (int i = 0; i < machine->plan.count; i++) {
     const struct settings *wish = &machine->plan.services[i];
     int index = find_serving(machine, wish->name);
@@ -60,8 +72,9 @@ size_t describe(const struct machine *machine, char lines[DESCRIPTION_BYTES]) {
     }
     const struct settings *settings = &machine->posts[index].settings;
     char detail[TEXT_BYTES];
-    const char *state = state_of(machine, index, detail), *joint = detail[0] && settings->remark[0] ? "; " : "";
-    ADD("%s %s %s%s%s\n", settings->name, state, detail, joint, settings->remark);
+    const char *state = state_of(machine, index, detail), *second = second_container(machine, settings->name);
+    ADD("%s %s %s%s%s", settings->name, state, detail, detail[0] && second[0] ? "; " : "", second);
+    ADD("%s%s\n", (detail[0] || second[0]) && settings->remark[0] ? "; " : "", settings->remark);
     if (machine->services[index].restarts > 0) ADD("#restarts %s %d\n", settings->name, machine->services[index].restarts);
     ADD("#image %s %s\n", settings->name, settings->image);
   }

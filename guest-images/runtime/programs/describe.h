@@ -3,7 +3,7 @@
 
 #include "decide.h"
 
-enum { DESCRIPTION_BYTES = MAX_SERVICES * 1100 };
+enum { DESCRIPTION_BYTES = MAX_SERVICES * 1200 };
 
 // Writes a line for each service: its name, its state, and what people should know. One that has been restarted also gets
 // "#restarts NAME COUNT". Lines with "#image", "#version" and "#update" follow. Returns the length.

@@ -39,6 +39,8 @@ static bool read_setting(struct settings *service, const char *word) {
   if ((value = after(word, "service="))) service->name = value;
   else if ((value = after(word, "digest="))) service->digest = value;
   else if ((value = after(word, "starts_first="))) service->starts_first = equal(value, "true");
+  else if ((value = after(word, "withdraws="))) service->withdraws = equal(value, "true");
+  else if ((value = after(word, "has_clients="))) service->has_clients = equal(value, "true");
   else if ((value = after(word, "image="))) service->image = value;
   else if ((value = after(word, "remark="))) service->remark = value;
   else if ((value = after(word, "folder="))) service->folder = value;
@@ -73,6 +75,8 @@ const char *read_plan(struct plan *plan, const char *words, size_t bytes) {
       if (service->bytes > MAX_WORDS_BYTES || !read_setting(service, word)) return word;
     } else if ((value = after(word, "version="))) {
       plan->version = leading_number(value);
+    } else if ((value = after(word, "on_trial="))) {
+      plan->is_on_trial = equal(value, "true");
     } else if (!(plan->failure = after(word, "failure="))) {
       return word;
     }

@@ -25,6 +25,8 @@ struct settings {
   const char *name, *image, *remark, *folder, *stop_signal_name;
   const char *digest; // another one needs a new container
   bool starts_first;  // that container starts beside the old one
+  bool withdraws;     // the release is withdrawn if it fails before this service has that container
+  bool has_clients;   // at a published port, so it must not end
   struct dependency dependencies[MAX_SERVICES];
   int dependency_count;
   enum restart restart;
@@ -41,8 +43,9 @@ struct settings {
 struct plan {
   struct settings services[MAX_SERVICES];
   int count;
-  long version;
-  const char *failure; // of the update to this version, if a boot has followed it; or NULL
+  long version;        // the number of the latest release
+  bool is_on_trial;    // a boot has to find out whether that release works
+  const char *failure; // why the plan is that of an earlier release; or NULL
 };
 
 // Fills a plan, which then points into the words. Returns the first word that it does not understand, or NULL.

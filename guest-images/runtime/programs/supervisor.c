@@ -46,6 +46,8 @@ static void label(int index) {
 static void carry_out(const struct action *action) {
   struct container *container = &containers[action->service];
   const struct post *post = &machine.posts[action->service];
+  char release[12];
+  FORMAT(release, "%d", (int)machine.plan.version);
   switch (action->kind) {
     case SAY: say_about(post->settings.name, action->text); break;
     case PREPARE: prepare_containers(); break;
@@ -56,7 +58,8 @@ static void carry_out(const struct action *action) {
       launch_container(container);
       break;
     case POST_START: start_job(&container->post_start, COMMAND(HERE "request", "hooks", post->id, "after_start")); break;
-    case CHECK: check_container(container); break;
+    case CHECK: check_container(container, post->trial != NO_TRIAL); break;
+    case PROBE: start_job(&container->probe, COMMAND(HERE "update", "probe", post->id, post->settings.check ? "checked" : "")); break;
     case SIGNAL_CHECK: abort_check(container, action->number); break;
     case PRE_STOP:
       if (post->role == RETIRES) start_job(&container->pre_stop, COMMAND(HERE "update", "drain", post->id));
@@ -66,13 +69,14 @@ static void carry_out(const struct action *action) {
     case ACCEPT: start_job(&update_step, COMMAND(HERE "update", "accept", post->id)); break;
     case FAIL:
       save_last_output(&container->output, "/run/failed-output");
-      start_job(&update_step, COMMAND(HERE "update", "fail", post->id));
+      start_job(&update_step, COMMAND(HERE "update", "fail", post->id, release, action->number ? action->text : ""));
       break;
     case REMOVE:
       forget_container(container);
       start_job(&update_step, COMMAND(HERE "update", "remove", post->id));
       break;
-    case TIDY: start_job(&update_step, COMMAND(HERE "update", "tidy", action->number ? "failed" : "works")); break;
+    case WORKS: start_job(&update_step, COMMAND(HERE "update", "works", release)); break;
+    case TIDY: start_job(&update_step, COMMAND(HERE "update", "tidy", action->number ? "" : release)); break;
     case POWER_OFF: power_off(action->number);
   }
 }

@@ -1,9 +1,10 @@
 // Moves the containers to the plan, one service after the other. It decides from the present state alone, so a new plan may arrive
 // at any moment.
 //
-// A new container is on trial until it is healthy, or listens if it has no health check.
+// A new container is on trial until it is healthy, if it has a health check, and listens.
 // - Usually the old one is removed first. If the new one fails, the update halts until that recovers.
-// - With start-first, the new one is a candidate beside the old one. If it fails, it is removed, and the update continues.
+// - With start-first, the new one is a candidate beside the old one. If it fails, it is removed.
+// A failure may withdraw the release: its step then brings the plan of the last one that has worked.
 
 #include "turn.h"
 
@@ -40,11 +41,13 @@ void on_wish(struct machine *machine) {
   bool is_boot = update->state == IDLE;
   for (int i = 0; i < MAX_CONTAINERS; i++) {
     is_boot &= machine->services[i].phase == FREE;
-    machine->posts[i].has_failed = false;
+    machine->posts[i].has_failed &= machine->posts[i].role == RETIRES;
   }
-  *update = (struct update){.state = is_boot ? IDLE : RUNS, .is_busy = update->is_busy, .removed = update->removed};
+  *update = (struct update){.state = is_boot && !machine->plan.is_on_trial ? IDLE : RUNS, .is_busy = update->is_busy, .removed = update->removed};
   FORMAT(update->failure, "%s", machine->plan.failure ? machine->plan.failure : "");
-  for (int i = 0; is_boot && i < machine->plan.count; i++) add(machine, &machine->plan.services[i], false);
+  for (int i = 0; is_boot && i < machine->plan.count; i++) {
+    machine->posts[add(machine, &machine->plan.services[i], false)].trial = machine->plan.is_on_trial ? UNPROBED : NO_TRIAL;
+  }
 }
 
 void on_step_ended(struct machine *machine) {
@@ -53,9 +56,9 @@ void on_step_ended(struct machine *machine) {
   machine->update.is_busy = false;
 }
 
-static void begin_step(const struct turn *turn, enum action_kind kind, int number) {
+static struct action *begin_step(const struct turn *turn, enum action_kind kind, int number) {
   turn->machine->update.is_busy = true;
-  act(turn, kind, number);
+  return act(turn, kind, number);
 }
 
 static void retire(struct post *post) {
@@ -65,13 +68,14 @@ static void retire(struct post *post) {
 
 // --- Trials ---
 
-static bool has_passed(const struct turn *turn) {
+static bool runs_well(const struct turn *turn) {
   const struct service *service = turn->service;
-  bool is_candidate = turn->post->role == CANDIDATE;
-  if (service->phase == OVER) return service->status == 0 && !is_candidate;
-  if (service->phase != RUNNING || service->leaves) return false;
-  if (turn->settings->check) return service->health.verdict == HEALTHY;
-  return turn->post->trial == PASSED || (turn->post->trial == UNANSWERED && !is_candidate);
+  return service->phase == RUNNING && !service->leaves && (!turn->settings->check || service->health.verdict == HEALTHY);
+}
+
+static bool has_passed(const struct turn *turn) {
+  if (turn->service->phase == OVER) return turn->service->status == 0 && turn->post->role != CANDIDATE && !turn->settings->has_clients;
+  return runs_well(turn) && turn->post->trial == PASSED;
 }
 
 // Returns what has gone wrong with a container that has not passed, or NULL.
@@ -79,32 +83,46 @@ static const char *failure_of(const struct turn *turn) {
   const struct service *service = turn->service;
   if (service->phase != RUNNING) return service->ending[0] && service->phase != LAUNCHING ? service->ending : NULL;
   if (service->health.verdict == UNHEALTHY) return "is unhealthy";
-  return turn->post->trial == UNANSWERED ? "does not listen at the ports of the old one" : NULL;
+  return turn->post->trial == UNANSWERED ? "does not listen where its clients expect it" : NULL;
 }
 
 static void accept(const struct turn *turn) {
   int old = find_serving(turn->machine, turn->settings->name);
   if (old >= 0 && old != turn->index) retire(&turn->machine->posts[old]);
-  if (turn->post->has_failed) turn->machine->update.failure[0] = 0;
   turn->post->role = SERVES;
   turn->post->trial = NO_TRIAL;
   turn->post->has_failed = false;
-  TELL(turn, "has its new version");
+  if (turn->machine->plan.version > 0) TELL(turn, "has its new version");
   begin_step(turn, ACCEPT, 0);
 }
 
-static void fail(const struct turn *turn, const char *failure) {
+// A service that asks for it is spared a failed release, also if another one fails while it waits for its turn.
+static bool should_withdraw(const struct machine *machine) {
+  for (int i = 0; i < machine->plan.count; i++) {
+    const struct settings *wish = &machine->plan.services[i];
+    int serving = find_serving(machine, wish->name);
+    if (wish->withdraws && (serving < 0 || machine->posts[serving].trial || !is_wished(machine, serving))) return true;
+  }
+  return false;
+}
+
+// The step shows the output of the turn's container.
+static void record_failure(const struct turn *turn, const char *name, const char *failure) {
   struct update *update = &turn->machine->update;
-  bool is_candidate = turn->post->role == CANDIDATE;
-  const char *name = turn->settings->name, *sequel = is_candidate ? "; the old one runs on" : "";
-  FORMAT(update->failure, "the new version%s%s %s%s", equal(name, "main") ? "" : " of ", equal(name, "main") ? "" : name, failure, sequel);
+  FORMAT(update->failure, "the new version%s%s %s", equal(name, "main") ? "" : " of ", equal(name, "main") ? "" : name, failure);
+  FORMAT(begin_step(turn, FAIL, should_withdraw(turn->machine))->text, "%s", update->failure);
+  update->state = RUNS;
+}
+
+static void fail(const struct turn *turn, const char *failure) {
+  const char *name = turn->settings->name;
   turn->post->has_failed = true;
-  if (is_candidate) {
+  if (turn->post->role == CANDIDATE) {
     TELL(turn, "keeps its old version: the new one %s", failure);
-    update->rejected[find_service(&turn->machine->plan, name)] = true;
+    turn->machine->update.rejected[find_service(&turn->machine->plan, name)] = true;
     retire(turn->post);
   }
-  begin_step(turn, FAIL, 0);
+  record_failure(turn, name, failure);
 }
 
 // Decides about one container, and returns whether it has.
@@ -123,9 +141,9 @@ static bool tend(const struct turn *turn) {
     accept(turn);
   } else if (!post->has_failed && failure_of(turn)) {
     fail(turn, failure_of(turn));
-  } else if (turn->service->phase == RUNNING && !turn->settings->check && post->trial == UNPROBED) {
+  } else if (runs_well(turn) && (post->trial == UNPROBED || post->trial == UNANSWERED)) {
     post->trial = PROBING;
-    act(turn, CHECK, 0);
+    act(turn, PROBE, 0);
   } else {
     return false;
   }
@@ -159,19 +177,26 @@ static enum progress remove_services(struct machine *machine) {
 }
 
 // An old container keeps serving until the new one could start.
-static enum progress await_dependencies(struct machine *machine, const struct settings *wish) {
+static enum progress await_dependencies(const struct turn *any, const struct settings *wish) {
+  struct machine *machine = any->machine;
   for (int i = 0; i < wish->dependency_count; i++) {
     const struct dependency *dependency = &wish->dependencies[i];
     enum wait wait = wait_for(machine, dependency);
     if (wait == IS_MET) continue;
     if (wait == IS_AWAITED) return WAITS;
-    FORMAT(machine->update.failure, "%s waits for %s to be %s, but that has ended", wish->name, dependency->service, CONDITIONS[dependency->condition]);
-    return HAS_HALTED;
+    struct turn ended = turn_of(machine, find_serving(machine, dependency->service), any->now, any->actions);
+    if (ended.post->has_failed) return HAS_HALTED;
+    char failure[TEXT_BYTES];
+    FORMAT(failure, "waits for %s to be %s, but that %s", dependency->service, CONDITIONS[dependency->condition], ended.service->ending);
+    ended.post->has_failed = true;
+    record_failure(&ended, wish->name, failure);
+    return HAS_DECIDED;
   }
   return IS_DONE;
 }
 
-static enum progress update_service(struct machine *machine, int index) {
+static enum progress update_service(const struct turn *any, int index) {
+  struct machine *machine = any->machine;
   const struct settings *wish = &machine->plan.services[index];
   int old = find_serving(machine, wish->name);
   struct post *post = &machine->posts[old < 0 ? 0 : old];
@@ -179,7 +204,7 @@ static enum progress update_service(struct machine *machine, int index) {
   if (old >= 0 && is_wished(machine, old)) return !post->trial ? IS_DONE : post->has_failed ? HAS_HALTED : WAITS;
   if (machine->update.rejected[index]) return IS_DONE;
   if (find(machine, wish->name, RETIRES) >= 0) return WAITS;
-  enum progress dependencies = await_dependencies(machine, wish);
+  enum progress dependencies = await_dependencies(any, wish);
   if (dependencies != IS_DONE) return dependencies;
   if (old >= 0 && !(wish->starts_first && machine->services[old].phase == RUNNING && !post->trial)) {
     retire(post);
@@ -192,8 +217,23 @@ static enum progress update_service(struct machine *machine, int index) {
   return HAS_DECIDED;
 }
 
+// What has failed may have recovered meanwhile. The volume learns that the release works before the old containers have drained.
+static void conclude(const struct turn *any) {
+  struct update *update = &any->machine->update;
+  const char *withdrawal = any->machine->plan.failure;
+  bool has_rejected = false;
+  for (int i = 0; i < any->machine->plan.count; i++) has_rejected |= update->rejected[i];
+  if (!has_rejected) FORMAT(update->failure, "%s", withdrawal ? withdrawal : "");
+  if (update->state == IDLE) {
+    begin_step(any, TIDY, update->failure[0] != 0);
+  } else if (!update->failure[0] && !update->is_recorded) {
+    update->is_recorded = true;
+    begin_step(any, WORKS, 0);
+  }
+}
+
 bool advance_update(struct machine *machine, long now, struct actions *actions) {
-  struct update *update = &machine->update;
+struct update *update = &machine->update;
   if (update->state == IDLE || update->is_busy || machine->preparing) return false;
   bool drains = false;
   for (int i = 0; i < MAX_CONTAINERS; i++) {
@@ -202,13 +242,11 @@ bool advance_update(struct machine *machine, long now, struct actions *actions) 
     if (tend(&turn)) return true;
     drains |= turn.post->role == RETIRES;
   }
+  struct turn any = turn_of(machine, 0, now, actions);
   enum progress progress = adds_service(machine) ? remove_services(machine) : IS_DONE;
-  for (int i = 0; i < machine->plan.count && progress == IS_DONE; i++) progress = update_service(machine, i);
+  for (int i = 0; i < machine->plan.count && progress == IS_DONE; i++) progress = update_service(&any, i);
   if (progress == IS_DONE) progress = remove_services(machine);
   update->state = progress == HAS_HALTED ? HALTS : progress != IS_DONE ? RUNS : drains ? DRAINS : IDLE;
-  if (update->state == IDLE) {
-    struct turn any = turn_of(machine, 0, now, actions);
-    begin_step(&any, TIDY, update->failure[0] != 0);
-  }
+  if (progress == IS_DONE) conclude(&any);
   return progress == HAS_DECIDED;
 }

@@ -5,7 +5,7 @@
 # appear; … stands for anything. A command without output must end successfully. Commands without a prompt are not run.
 # Lines that begin with "postgres=#" are typed into the psql that was started without a statement.
 # The host "primary" is the one that the last "it runs on" has named, for guides that allow a needless takeover on busy cores.
-# "ADDRESS TOKEN" stands for the last invitation. With SYSTEMD_ROOT, the hosts are those of systemd-hosts.sh.
+# In "host join", ADDRESS and TOKEN are those of the last invitation. With SYSTEMD_ROOT, the hosts are those of systemd-hosts.sh.
 set -euo pipefail
 shopt -s extglob
 
@@ -83,7 +83,7 @@ reboot_host() { kill_host "$1"; }
 run() {
   finish
   [[ $1 != primary ]] || set -- "$(last_printed 's/.*it runs on (\w+).*/\1/p')" "$2"
-  [[ $2 != *'ADDRESS TOKEN'* ]] || set -- "$1" "${2/ADDRESS TOKEN/$(last_invitation)}"
+  [[ $2 != *'host join ADDRESS'* ]] || set -- "$1" "$(invited "$2")"
   last=("$@")
   printf '[%d s] %s$ %s\n' "$SECONDS" "$1" "$2"
   silent=yes
@@ -103,7 +103,11 @@ last_printed() {
   ls -tr "$FOLDER"/output-* | xargs -d '\n' sed -nE "$1" | tail -n 1
 }
 
-last_invitation() { last_printed 's/.* host join (\S+ [0-9a-f]+)$/\1/p'; }
+# invited COMMAND: fills in the last invitation.
+invited() {
+  local command=${1/TOKEN/$(last_printed 's/.*echo ([0-9a-f]+) \| .* host join \S+$/\1/p')}
+  echo "${command/ADDRESS/$(last_printed 's/.*echo .* host join (\S+)$/\1/p')}"
+}
 
 open_session() {
   mkfifo "$FOLDER/keys"
@@ -146,16 +150,16 @@ has_printed() {
 
 # expect LINE: waits until the last command has printed it.
 expect() {
-  local deadline=$((SECONDS + PATIENCE)) ended=no
+  local began=$SECONDS ended=no
   silent=no
   until has_printed "$1"; do
     if [[ $ended == yes && ${last[1]} =~ ^((./|sudo\ )vmft\ (status|ps|logs|disk info)|curl\ -s\ localhost:7400/|sudo\ journalctl) ]]; then
-      sleep 1          # each attempt takes a core from the hosts
+      sleep $((SECONDS - began < 30 ? 1 + (SECONDS - began) / 10 : 4)) # each attempt takes a core from the hosts for a second
       earlier=$output
       run "${last[@]}" # a query of vmft: a change may take some seconds. A request to a guest gets one attempt.
       silent=no ended=no
     fi
-    [[ $ended == no ]] && ((SECONDS < deadline)) || fail "expected '$1'"
+    [[ $ended == no ]] && ((SECONDS - began < PATIENCE)) || fail "expected '$1'"
     kill -0 "$process" 2>/dev/null || ended=yes # look once more
     sleep 0.1
   done

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# For ServicesTest: a Compose machine of 1.0.0 gets new hosts, then a new guest, and then its old one back.
+# For ServicesTest: a Compose machine of 1.0.0 gets new hosts, and then a new guest.
 # Usage: upgrade-services.sh LAUNCHER, in a folder with ./images:box
 set -euxo pipefail
 new=$1 release=${1%/*}/tools/release
@@ -37,7 +37,3 @@ add hosts 'old hosts'
 "$new" "${up[@]}"
 [[ $(first_process) == supervisor ]]
 add guest 'old hosts guest'
-
-"$new" rollback old-shop
-[[ $(first_process) == supervise ]]
-add back 'old hosts guest back'

@@ -13,8 +13,8 @@
 #include "describe.h"
 #include "thrashing.h"
 
-static const char *const EVENTS[] = {"time", "stop", "prepared", "launched", "ended", "checked", "pre-stop-ended", "volume-failed", "restart", "wish", "step-ended", NULL};
-static const char *const ACTIONS[] = {"say", "prepare", "launch", "post-start", "check", "signal-check", "pre-stop", "signal", "power-off", "accept", "fail", "remove", "tidy"};
+static const char *const EVENTS[] = {"time", "stop", "prepared", "launched", "ended", "checked", "pre-stop-ended", "volume-failed", "restart", "wish", "step-ended", "probed", NULL};
+static const char *const ACTIONS[] = {"say", "prepare", "launch", "post-start", "check", "probe", "signal-check", "pre-stop", "signal", "power-off", "accept", "fail", "remove", "works", "tidy"};
 
 static struct machine machine;
 
@@ -23,7 +23,7 @@ static void handle(struct event event) {
   step(&machine, &event, &actions);
   for (struct action *action = actions.list; action < actions.list + actions.count; action++) {
     printf("%g -> %s", event.now / 1e3, ACTIONS[action->kind]);
-    if (action->kind != PREPARE && action->kind != POWER_OFF && action->kind != TIDY) printf(" %s", machine.posts[action->service].id);
+    if (action->kind != PREPARE && action->kind != POWER_OFF && action->kind < WORKS) printf(" %s", machine.posts[action->service].id);
     if (action->kind == SAY) printf(" %s", action->text);
     if (action->number) printf(" %d", action->number);
     puts("");

@@ -46,7 +46,7 @@ static void later(long most, int kind, int container, int status) {
 static void forget_events_of(int container) {
   for (int i = pending_count - 1; i >= 0; i--) {
     int kind = pending[i].kind;
-    if (pending[i].service == container && (kind == ENDED || kind == CHECKED || kind == PRE_STOP_ENDED)) pending[i] = pending[--pending_count];
+    if (pending[i].service == container && (kind == ENDED || kind == CHECKED || kind == PROBED || kind == PRE_STOP_ENDED)) pending[i] = pending[--pending_count];
   }
 }
 
@@ -58,11 +58,15 @@ static void carry_out(const struct action *action) {
   require(action->kind != PREPARE || !is_preparing, "one preparation runs at a time");
   is_preparing |= action->kind == PREPARE;
   if (action->kind == PREPARE) later(300, PREPARED, 0, 0);
+  for (int i = 0; (action->kind == WORKS || (action->kind == TIDY && !action->number)) && i < machine.plan.count; i++) {
+    require(machine.plan.services[i].digest[0] == GOOD, "only a good release is recorded as one that works");
+  }
   if (action->kind >= ACCEPT) later(300, STEP_ENDED, 0, 0);
-  if (action->kind == PREPARE || action->kind == TIDY) return;
+  if (action->kind == PREPARE || action->kind >= WORKS) return;
   require(machine.services[container].phase != FREE, "an action names a container");
   if (action->kind == LAUNCH) later(200, LAUNCHED, container, 0);
   if (action->kind == CHECK && digest[0] != CRASHES) later(400, CHECKED, container, digest[0] == FAILS_CHECKS);
+  if (action->kind == PROBE && digest[0] != CRASHES) later(400, PROBED, container, digest[0] == FAILS_CHECKS);
   if (action->kind == PRE_STOP) later(2000, PRE_STOP_ENDED, container, 0);
   if (action->kind == SIGNAL && (action->number == 9 || below(4))) later(500, ENDED, container, 143);
   if (action->kind == REMOVE) require(!runs[container], "only a container that has ended is removed");
@@ -109,7 +113,7 @@ static void wish(int version, bool is_good) {
   int length = sprintf(words, "version=%d|", version), last = -1;
   for (int i = 0; i < SERVICES; i++) {
     if (!habits[i].is_steady && !below(4)) continue;
-    char kind = is_good || below(3) ? GOOD : habits[i].has_check && below(2) ? FAILS_CHECKS : CRASHES;
+    char kind = is_good || below(3) ? GOOD : below(2) ? FAILS_CHECKS : CRASHES;
     length += sprintf(words + length, "service=%c|digest=%c%ld|starts_first=%s|image=|remark=|restart=always|stop_signal_name=|stop_signal=15|stop_time=3000|",
                       'a' + i, kind, below(2), habits[i].starts_first ? "true" : "false");
     if (habits[i].has_check) length += sprintf(words + length, "check=|retries=2|interval=2000|start_interval=500|timeout=1000|");

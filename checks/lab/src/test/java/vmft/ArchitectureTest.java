@@ -177,6 +177,7 @@ final class ArchitectureTest {
           .should()
           .dependOnClassesThat(
               resideInAnyPackage(
+                  "vmft.linux",
                   "vmft.channel.netty..",
                   "vmft.net.netty..",
                   "vmft.net.gateway..",
@@ -190,20 +191,22 @@ final class ArchitectureTest {
                   "vmft.tas.raft.."));
 
   @ArchTest
-  static final ArchRule onlyNativeAdaptersUseJna =
-      classes()
-          .that(resideInAPackage("vmft.."))
-          .and()
-          .resideOutsideOfPackages(
-              "vmft.riscv64.unicorn..",
-              "vmft.engine.jit..",
-              "vmft.net.tap..",
-              "vmft.net.gateway..",
-              "vmft.nbd.sparse..",
-              "vmft.store.linux..",
-              "vmft.replica.runtime..")
+  static final ArchRule onlyUnicornUsesJna =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("vmft.riscv64.unicorn..")
           .should()
-          .onlyDependOnClassesThat(not(resideInAPackage("com.sun.jna..")));
+          .dependOnClassesThat()
+          .resideInAPackage("com.sun.jna..");
+
+  @ArchTest
+  static final ArchRule onePackageCallsNativeCode =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("vmft.linux")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("java.lang.foreign");
 
   @ArchTest
   static final ArchRule onlyNettyPackagesUseNetty =

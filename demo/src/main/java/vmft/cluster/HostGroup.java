@@ -65,11 +65,6 @@ public final class HostGroup implements AutoCloseable {
     LOOPBACK,
     /** Processes on the loopback address, with TLS between them. */
     LOOPBACK_WITH_TLS,
-    /**
-     * Processes on loopback addresses, of which only the last host has 127.0.0.1. The claims of
-     * de3c8ab0 name a host only by its address.
-     */
-    LOOPBACK_APART,
     /** Network namespaces, whose links can be cut. */
     LAB,
     /** Each also has a disk, which loses what was not synced. Needs root. */
@@ -77,7 +72,7 @@ public final class HostGroup implements AutoCloseable {
     /** Each also has its card in {@link Lab#BRIDGE}. */
     LAB_WITH_BRIDGES;
 
-    boolean isLab() {
+    public boolean isLab() {
       return this == LAB || hasDisks();
     }
 
@@ -126,8 +121,7 @@ public final class HostGroup implements AutoCloseable {
   }
 
   private String newAddress(String host) {
-    int number = site == Site.LOOPBACK_APART ? names.size() - names.indexOf(host) : 1;
-    return site.isLab() ? host : "127.0.0." + number + ":" + FreePorts.next();
+    return site.isLab() ? host : "127.0.0.1:" + FreePorts.next();
   }
 
   /** Returns the host's home folder, with the certificate that it needs. */

@@ -33,6 +33,7 @@ import vmft.nbd.client.ClientSettings;
 import vmft.nbd.client.netty.NbdClient;
 import vmft.nbd.store.FileStore;
 import vmft.nbd.wire.NbdError;
+import vmft.testing.Wait;
 
 /** The disk server as a process: what it has confirmed is true, whatever happens to it. */
 @Timeout(300)
@@ -122,9 +123,7 @@ final class DiskServerTest {
 
   private void awaitFurtherFlush() {
     long before = newest();
-    while (newest() <= before + 100) {
-      Thread.onSpinWait();
-    }
+    Wait.until(() -> newest() > before + 100);
   }
 
   private long newest() {

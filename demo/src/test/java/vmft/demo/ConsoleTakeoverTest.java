@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
 import vmft.cli.JavaCommand;
 import vmft.cluster.Pair;
+import vmft.testing.Wait;
 
 /** {@code vmft console} at a real pair whose primary is killed. */
 @Tag("end-to-end")
@@ -54,7 +55,7 @@ class ConsoleTakeoverTest {
       Path shown = folder.resolve("shown-" + device + ".txt");
       Process console = startConsole(pair, shown);
       try {
-        TestCluster.await("the guest has booted", () -> text(shown).endsWith("echo: type\n"));
+        Wait.until("the guest has booted", () -> text(shown).endsWith("echo: type\n"));
         typeAndKill(pair, console, shown);
         assertThat(console.waitFor(1, TimeUnit.MINUTES)).isTrue();
         assertThat(text(shown)).isEqualTo(expected());
@@ -71,8 +72,7 @@ class ConsoleTakeoverTest {
       for (int line = 1; line <= LINES; line++) {
         if (line == KILLED_AFTER) {
           int seen = line / 2;
-          TestCluster.await(
-              "some lines are answered", () -> text(shown).contains("\n" + seen + ": "));
+          Wait.until("some lines are answered", () -> text(shown).contains("\n" + seen + ": "));
           pair.primary().kill();
         }
         typed.write(line(line).getBytes(US_ASCII));

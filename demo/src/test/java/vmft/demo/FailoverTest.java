@@ -25,6 +25,7 @@ import vmft.demo.scenario.Screen;
 import vmft.picture.PictureData.Check;
 import vmft.picture.PictureData.Machine;
 import vmft.replica.Milestone;
+import vmft.testing.Wait;
 
 /**
  * Faults at random moments in the traffic of real processes. A failing run prints its seed; {@code
@@ -105,7 +106,7 @@ class FailoverTest {
   void resetHappensAlthoughThePrimaryDiesBeforeTheBackupHasIt() throws Exception {
     Pair.Settings patient = new Pair.Settings("kv", true, false, List.of("--silence-limit=60000"));
     try (Pair pair = new Pair(cluster.cluster(), folder.resolve("reset"), patient).protect()) {
-      TestCluster.await("the machine is protected", pair::isProtected);
+      Wait.until("the machine is protected", pair::isProtected);
       String name = pair.primary().status().orElseThrow().machine();
       awaitBoots(name, 1);
       // The command must be quick, because the primary drops a backup that replays nothing for 10
@@ -116,7 +117,7 @@ class FailoverTest {
           CompletableFuture.supplyAsync(
               () -> Main.commandLine().execute("restart", name, "--hard"),
               Daemon.executor("restart"));
-      TestCluster.await(
+      Wait.until(
           "the output of the second boot waits",
           () -> pair.primary().is(it -> it.pending().heldOutputs() > 0));
       assertThat(restart).isNotDone();
@@ -165,7 +166,7 @@ class FailoverTest {
   @Tag("end-to-end")
   void severalHartsContinueOnTheBackup() throws Exception {
     try (Pair pair = cluster.startPair("harts", "--smp", "4", "--digest-every", "100000")) {
-      TestCluster.await("the machine is protected", pair::isProtected);
+      Wait.until("the machine is protected", pair::isProtected);
       pair.primary().kill();
       assertThat(pair.backup().await(Milestone.Kind.LIVE, Duration.ofMinutes(1))).isPresent();
       assertThat(pair.backup().awaitExit(Duration.ofMinutes(1))).hasValue(0);
@@ -174,14 +175,14 @@ class FailoverTest {
 
   private static void awaitAnswers(Pair pair, KvWorkload clients) throws Exception {
     clients.start();
-    TestCluster.await("answers arrive", () -> clients.answers().count() > 1_000);
+    Wait.until("answers arrive", () -> clients.answers().count() > 1_000);
     assertThat(pair.isProtected()).isTrue();
   }
 
   private static void assertThatBackupContinues(Pair pair, KvWorkload clients) throws Exception {
     assertThat(pair.backup().await(Milestone.Kind.LIVE, Duration.ofMinutes(1))).isPresent();
     int answered = clients.answers().count();
-    TestCluster.await("the backup answers", () -> clients.answers().count() > answered + 100);
+    Wait.until("the backup answers", () -> clients.answers().count() > answered + 100);
     clients.stop();
     assertThat(HistoryChecker.check(clients.history())).isEmpty();
   }

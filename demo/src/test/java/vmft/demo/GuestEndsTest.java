@@ -23,6 +23,7 @@ import vmft.control.GuestDeath;
 import vmft.control.ReplicaRequest;
 import vmft.event.Event;
 import vmft.replica.Milestone;
+import vmft.testing.Wait;
 
 /** Guests that power off, crash or reboot, by commands at the console of a real pair. */
 @Tag("end-to-end")
@@ -84,7 +85,7 @@ class GuestEndsTest {
       expect(console, before, "monitor: up");
       ask(console, "one", "monitor: line 1 is one");
       assertThat(pair.isProtected()).isTrue();
-      TestCluster.await("the backup knows of the death", () -> deathAt(pair.backup()) != null);
+      Wait.until("the backup knows of the death", () -> deathAt(pair.backup()) != null);
 
       pair.primary().kill();
       ask(console, "two", "monitor: line 2 is two");
@@ -118,7 +119,7 @@ class GuestEndsTest {
       assertThat(pair.isProtected()).isTrue();
       long compared = pair.backup().status().orElseThrow().log().digestsCompared();
       ask(console, "three", "monitor: line 3 is three");
-      TestCluster.await(
+      Wait.until(
           "digests are compared after the reboot",
           () -> pair.backup().status().orElseThrow().log().digestsCompared() > compared);
 

@@ -27,7 +27,7 @@ final class GuideRun {
 
   /**
    * Whether the guide measures times. Its hosts then run ./vmft itself, because the processes of
-   * other tests lack Java's optimising compiler and verify all generated code.
+   * other tests lack Java's optimising compiler, and may verify all generated code.
    */
   boolean measures;
 
@@ -56,6 +56,12 @@ final class GuideRun {
     run(line);
   }
 
+  /** Follows guides among the resources, on the hosts of hosts.md. */
+  void followOnHosts(String... guides) throws Exception {
+    follow(
+        Stream.concat(Stream.of("hosts.md"), Stream.of(guides)).map(RESOURCES::resolve).toList());
+  }
+
   /** The lab cannot reach Debian's mirrors, so a guide's command must find its guest built. */
   void buildImage(String... options) throws Exception {
     run(Stream.concat(Stream.of(VMFT, "image"), Stream.of(options)).toList());
@@ -67,7 +73,7 @@ final class GuideRun {
   }
 
   /** Stands for ./vmft, which would build what has changed. */
-  private Path launcher() throws Exception {
+  Path launcher() throws Exception {
     String command =
         JavaCommand.of(List.of(), List.of()).stream()
             .map(word -> "'" + word + "'")

@@ -60,7 +60,7 @@ class LibraryExampleTest {
       Files.copy(file, project.resolve(SOURCES).resolve(file.getFileName()));
     }
     Path guests = CLONE.resolve("guest-images/build");
-    boolean hasLinux = GuestFolder.isOne(guests.resolve("linux-redis-server"));
+    boolean hasLinux = GuestFolder.isOne(guests.resolve("linux-redis-server-riscv64"));
     Path log = folder.resolve("log");
     ProcessBuilder maven =
         new ProcessBuilder(
@@ -69,6 +69,7 @@ class LibraryExampleTest {
                 "test",
                 "-Dmaven.repo.local=" + repository(),
                 "-Dguests=" + guests,
+                "-Dlinux=linux-redis-server-riscv64",
                 hasLinux ? "-Dtest=*Test" : "-Dtest=!LinuxTest")
             .directory(project.toFile())
             .redirectErrorStream(true)

@@ -21,11 +21,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.setup.Guests;
+import vmft.testing.Wait;
 
 /** Debian's kernel with test programs in user mode. */
 @Tag("end-to-end")
 class LinuxGuestTest {
-  private static final Path GUEST = Guests.resolve("linux-redis-server");
+  private static final Path GUEST = Guests.resolve("linux-redis-server-riscv64");
 
   @TempDir private Path folder;
   private final Properties properties = new Properties();
@@ -71,10 +72,9 @@ class LinuxGuestTest {
             arguments,
             "--trace",
             trace)) {
-      TestCluster.await(
-          "the guest fills its memory", () -> run.out().contains("200+0 records out"));
+      Wait.until("the guest fills its memory", () -> run.out().contains("200+0 records out"));
       long full = mebibytesOf(run);
-      TestCluster.await("the host gets memory back", () -> mebibytesOf(run) < full - 100);
+      Wait.until("the host gets memory back", () -> mebibytesOf(run) < full - 100);
       run.signal("TERM");
       run.await();
     }
@@ -215,14 +215,14 @@ class LinuxGuestTest {
         argumentsToRun("date -s @4000000000; while sleep 0.2; do date +at=%s=; done");
     Path guest = Files.createSymbolicLink(folder.resolve(name), GUEST.toAbsolutePath());
     try (UserCommand run = UserCommand.start(folder, "run", "" + guest, "--append", arguments)) {
-      TestCluster.await("the date is set back", () -> showsPresentTime(run));
+      Wait.until("the date is set back", () -> showsPresentTime(run));
       vmft("suspend", name, saved);
       assertThat(run.await()).isZero();
     }
     Instant stoppedUntil = Instant.now().plusSeconds(3);
-    TestCluster.await("the guest's clock lags", () -> Instant.now().isAfter(stoppedUntil));
+    Wait.until("the guest's clock lags", () -> Instant.now().isAfter(stoppedUntil));
     try (UserCommand run = UserCommand.start(folder, "run", "--from", saved)) {
-      TestCluster.await("the date is set forward", () -> showsPresentTime(run));
+      Wait.until("the date is set forward", () -> showsPresentTime(run));
     }
     Files.delete(guest);
   }

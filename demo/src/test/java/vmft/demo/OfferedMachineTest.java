@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -21,6 +20,7 @@ import vmft.cli.JavaCommand;
 import vmft.cluster.Cluster;
 import vmft.cluster.ConsoleProcess;
 import vmft.setup.Guests;
+import vmft.testing.Wait;
 
 /** New backups that know only what the live replica prints, and lack the files of its guest. */
 @Tag("end-to-end")
@@ -106,11 +106,8 @@ class OfferedMachineTest {
   }
 
   private static void awaitLine(UserCommand replica, Pattern wanted) throws InterruptedException {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    while (!wanted.matcher(replica.err()).find()) {
-      assertThat(System.nanoTime()).as("%s, after %s", wanted, replica.err()).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
+    Wait.until(
+        () -> wanted + ", after " + replica.err(), () -> wanted.matcher(replica.err()).find());
   }
 
   private ConsoleProcess console(TestCluster services) throws IOException {

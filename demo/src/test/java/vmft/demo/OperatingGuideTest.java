@@ -29,20 +29,14 @@ class OperatingGuideTest {
   /** The tutorial leads from empty hosts to the replacement of a dead one. */
   @Test
   void everyCommandOfTheManualPrintsWhatItSays() throws Exception {
-    guide.buildImage("linux", "--arch", "amd64", "--package", "postgresql");
+    guide.buildImage("linux", "--package", "postgresql");
     guide.follow(List.of(Path.of("../docs/tutorials/PROTECT.md")));
   }
 
   @Test
   void composeFileKeepsItsAddressesWhenItsPrimaryFreezes() throws Exception {
     guide.buildImage("--parts", "--package", "busybox-static");
-    followOnHosts("addresses.md");
-  }
-
-  @Test
-  void updatesFailNoRequestAndCloseNoSession() throws Exception {
-    guide.buildImage("--parts", "--package", "busybox-static");
-    followOnHosts("updates.md");
+    guide.followOnHosts("addresses.md");
   }
 
   @Test
@@ -53,61 +47,54 @@ class OperatingGuideTest {
 
   @Test
   void hostWithoutRoomOrNetworkIsNoSpareUntilItHasBoth() throws Exception {
-    followOnHosts("spares.md");
+    guide.followOnHosts("spares.md");
   }
 
   /** Tasks and mistakes that the manual does not type out. They share their hosts. */
   @Test
   @Tag("campaign")
   void maintenanceFirewallsAndBridgesWorkOnThreeHosts() throws Exception {
-    followOnHosts("maintenance.md", "unreachable.md", "bridges.md");
+    guide.followOnHosts("maintenance.md", "unreachable.md", "bridges.md");
   }
 
   @Test
   @Tag("campaign")
   void machineLeavesASlowBackupABadLinkAndADrainedHost() throws Exception {
-    followOnHosts("bad-hosts.md");
+    guide.followOnHosts("bad-hosts.md");
   }
 
   @Test
   @Tag("campaign")
   void machineSettlesAwayFromAFlappingHost() throws Exception {
-    followOnHosts("flapping.md");
+    guide.followOnHosts("flapping.md");
   }
 
   @Test
   @Tag("campaign")
   void deadGuestsBootAgainAndSlowOnesDoNot() throws Exception {
-    guide.buildImage("--parts", "--package", "busybox");
     guide.buildImage("--parts", "--arch", "amd64", "--package", "busybox");
-    followOnHosts("dead-guests.md");
+    guide.followOnHosts("dead-guests.md");
   }
 
   @Test
   @Tag("campaign")
   void loadThrashingAndAStalledDiskResetNoGuest() throws Exception {
-    guide.buildImage("--parts", "--package", "busybox");
-    followOnHosts("slow-guests.md");
-  }
-
-  @Test
-  void serviceIsReplacedAndRolledBackOnThreeHosts() throws Exception {
-    guide.buildImage("--parts", "--package", "busybox");
-    followOnHosts("services.md");
+    guide.buildImage("--parts", "--arch", "amd64", "--package", "busybox");
+    guide.followOnHosts("slow-guests.md");
   }
 
   @Test
   @Tag("campaign")
   void hostsFinishAnInterruptedReplacement() throws Exception {
-    guide.buildImage("--parts", "--package", "busybox");
-    followOnHosts("interrupted.md");
+    guide.buildImage("--parts", "--arch", "amd64", "--package", "busybox");
+    guide.followOnHosts("interrupted.md");
   }
 
   @Test
   @Tag("campaign")
   void joinsBootsRestoresAndReplaysKeepAnUpdate() throws Exception {
-    guide.buildImage("--parts", "--package", "busybox");
-    followOnHosts("updated-copies.md");
+    guide.buildImage("--parts", "--arch", "amd64", "--package", "busybox");
+    guide.followOnHosts("updated-copies.md");
   }
 
   @ParameterizedTest
@@ -131,7 +118,7 @@ class OperatingGuideTest {
             RESOURCES.resolve("translated/build-images").toString(),
             folder.resolve("project").toString()));
     guide.patienceSeconds = 1500; // the three servers start at once
-    followOnHosts("translated.md");
+    guide.followOnHosts("translated.md");
   }
 
   @Test
@@ -143,11 +130,6 @@ class OperatingGuideTest {
         guide.run(List.of("sh", "-c", "cd \"${0%/*}\";" + line.substring(1), VMFT));
       }
     }
-    followOnHosts("blog.md");
-  }
-
-  private void followOnHosts(String... guides) throws Exception {
-    guide.follow(
-        Stream.concat(Stream.of("hosts.md"), Stream.of(guides)).map(RESOURCES::resolve).toList());
+    guide.followOnHosts("blog.md");
   }
 }

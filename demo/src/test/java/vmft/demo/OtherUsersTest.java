@@ -20,6 +20,7 @@ import vmft.cluster.DiskServer;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Pair;
 import vmft.core.FreePorts;
+import vmft.testing.Wait;
 
 /** Another user of the computer gets nothing from a port that the owner has not published. */
 @Tag("end-to-end")
@@ -41,7 +42,7 @@ class OtherUsersTest {
     try (UserCommand up =
         UserCommand.start(
             folder, "up", "bank", "--volume", "/data:16M", "--publish", published + ":80")) {
-      TestCluster.await("it is protected", () -> up.err().contains("vmft: PROTECTED"));
+      Wait.until("it is protected", () -> up.err().contains("vmft: PROTECTED"));
       // Three hosts have an arbiter and a gateway each; two replicas have a log and a console.
       assertThat(strangersFindings()).hasSizeGreaterThanOrEqualTo(10).allMatch(says(ONLY_OWNER));
       up.signal("TERM");
@@ -57,7 +58,7 @@ class OtherUsersTest {
               .startDiskServer("disk", DiskServer.createImage(folder.resolve("disk.img"), 1));
       try (Pair _ = test.startPair("kv", "--disk", disk.uri());
           UserCommand run = UserCommand.start(folder, "run", "kv", "--nat")) {
-        TestCluster.await("the guest runs", () -> run.out().contains("ready"));
+        Wait.until("the guest runs", () -> run.out().contains("ready"));
         // Three arbiters, two switches, the disk, and a log and a console of each replica.
         assertThat(strangersFindings()).hasSizeGreaterThanOrEqualTo(10).allMatch(says(ONLY_OWNER));
       }

@@ -82,7 +82,7 @@ class ProcessGuideTest {
     List<String> shell =
         List.of(
             "gcc -g -o brief brief.c",
-            "./vmft run brief --arch amd64 --package busybox --copy ./brief:/brief --trace trace -- busybox sh -c '/brief; busybox sleep 9'",
+            "./vmft run brief --package busybox --copy ./brief:/brief --trace trace -- busybox sh -c '/brief; busybox sleep 9'",
             "./vmft replay trace --process brief --gdb " + port,
             "gdb-multiarch -ex 'set trust-readonly-sections'");
     String back = "reverse-continue";

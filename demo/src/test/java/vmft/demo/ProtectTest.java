@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.Main;
 import vmft.demo.picture.WatchedPage;
+import vmft.testing.Wait;
 
 @Tag("end-to-end")
 class ProtectTest {
@@ -47,8 +48,8 @@ class ProtectTest {
         UserCommand host =
             UserCommand.start(folder, withoutList, "host", "--http", "0", "--on-event", ALARM);
         WatchedPage page = WatchedPage.open(() -> PAGE.matcher(host.err()))) {
-      TestCluster.await("the guest runs", () -> protect.out().contains("ready"));
-      TestCluster.await("it is protected", () -> livePids(protect).size() == 1);
+      Wait.until("the guest runs", () -> protect.out().contains("ready"));
+      Wait.until("it is protected", () -> livePids(protect).size() == 1);
       assertThat(protect.err()).contains(trace + ".2");
       assertThat(protect.handle().children())
           .as("besides the command: two replicas")
@@ -58,9 +59,9 @@ class ProtectTest {
       page.awaitText("is PROTECTED since");
       ProcessHandle.of(livePids(protect).get(0)).orElseThrow().destroyForcibly();
       page.awaitText("is NOT PROTECTED since");
-      TestCluster.await("it is protected again", () -> livePids(protect).size() == 2);
+      Wait.until("it is protected again", () -> livePids(protect).size() == 2);
       assertThat(protect.err()).contains("NOT PROTECTED: a replica is gone");
-      TestCluster.await(
+      Wait.until(
           "the operator knows",
           () ->
               host.err()
@@ -69,12 +70,12 @@ class ProtectTest {
                           + " PROTECTED.*moved: kv-\\1 moved.*protected: kv-\\1 is PROTECTED.*"));
       String freeze = "kill -STOP " + livePids(protect).get(1);
       assertThat(new ProcessBuilder("sh", "-c", freeze).start().waitFor()).isZero();
-      TestCluster.await("a frozen replica is replaced", () -> livePids(protect).size() == 3);
+      Wait.until("a frozen replica is replaced", () -> livePids(protect).size() == 3);
       assertThat(livePids(protect)).doesNotHaveDuplicates();
       List<ProcessHandle> children = protect.handle().descendants().toList();
       protect.signal("TERM");
       protect.await();
-      TestCluster.await("all are gone", () -> children.stream().noneMatch(ProcessHandle::isAlive));
+      Wait.until("all are gone", () -> children.stream().noneMatch(ProcessHandle::isAlive));
     }
     for (String replica : List.of("", ".2", ".3", ".4")) {
       assertThat(Main.commandLine().execute("replay", trace + replica))

@@ -13,7 +13,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -23,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.cluster.Await;
 import vmft.cluster.Cluster;
+import vmft.testing.Wait;
 
 /** Compose files, with the real runtime, on one computer. */
 @Tag("end-to-end")
@@ -182,7 +182,7 @@ class ServicesTest {
       awaitOutput(up, "pc | x86_64 welcome 4b");
       assertThat(up.err()).contains("Service pc is translated from amd64");
       assertThat(get(port)).isEqualTo("welcome");
-      TestCluster.await(
+      Wait.until(
           "status shows it",
           () ->
               output("status", "compose-test")
@@ -224,7 +224,7 @@ class ServicesTest {
           "sh",
           "-c",
           "echo test >/sys/fs/ext4/vda/trigger_fs_error");
-      TestCluster.await(
+      Wait.until(
           "status shows the error",
           () ->
               output("status", "compose-test")
@@ -365,7 +365,7 @@ class ServicesTest {
 
   @Test
   @Tag("campaign")
-  void machineOfTheLastReleaseRunsOnAndKeepsItsDataThroughUpAndRollback() throws Exception {
+  void machineOfTheLastReleaseRunsOnAndKeepsItsDataThroughUp() throws Exception {
     shell(IMAGE + "bash \"${0%/*}/demo/src/test/resources/upgrade-services.sh\" \"$0\"");
   }
 
@@ -455,12 +455,9 @@ class ServicesTest {
 
   /** Linux boots slowly beside other tests. */
   private static void awaitOutput(UserCommand command, String text) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(4);
-    while (!command.out().contains(text)
-        && command.handle().isAlive()
-        && System.nanoTime() < deadline) {
-      TimeUnit.MILLISECONDS.sleep(100);
-    }
+    Wait.until(
+        () -> text + ", after " + command.out() + command.err(),
+        () -> command.out().contains(text) || !command.handle().isAlive());
     assertThat(command.out()).as(command.err()).contains(text);
   }
 

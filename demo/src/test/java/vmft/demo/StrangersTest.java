@@ -33,6 +33,7 @@ import vmft.replica.Milestone;
 import vmft.tas.TestAndSet.Verdict;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.RaftTestAndSet;
+import vmft.testing.Wait;
 
 /** Strangers on the network neither cause a failover nor prevent one. */
 @Tag("end-to-end")
@@ -64,7 +65,7 @@ class StrangersTest {
             SwitchClient.connect(
                 cluster.switchAddress().toSocketAddress(), TlsOptions.usual(), frame -> {})) {
       clients.start();
-      TestCluster.await("the primary reports its status", () -> pair.isProtected());
+      Wait.until("the primary reports its status", () -> pair.isProtected());
       String machine = pair.primary().status().orElseThrow().machine();
 
       assertThat(claimTerm(cluster, machine)).isEqualTo(Verdict.UNKNOWN);
@@ -109,15 +110,15 @@ class StrangersTest {
     try (Flood flood = new Flood(ports)) {
       flood.awaitHigh();
       int answered = clients.answers().count();
-      TestCluster.await("answers arrive", () -> clients.answers().count() > answered + 100);
+      Wait.until("answers arrive", () -> clients.answers().count() > answered + 100);
       assertThat(pair.isProtected()).isTrue();
 
       pair.primary().kill();
       assertThat(pair.backup().await(Milestone.Kind.LIVE, TIMEOUT)).isPresent();
       int before = clients.answers().count();
-      TestCluster.await("the backup answers", () -> clients.answers().count() > before + 100);
+      Wait.until("the backup answers", () -> clients.answers().count() > before + 100);
       pair.replace(pair.primary());
-      TestCluster.await("a new backup protects the machine", pair::isProtected);
+      Wait.until("a new backup protects the machine", pair::isProtected);
     }
   }
 }

@@ -24,7 +24,7 @@ class SystemdTest {
   @Test
   @Tag("campaign")
   void lastReleaseIsUpgradedWithoutALostCommit() throws Exception {
-    follow("systemd-upgrade.md", "06e0d366");
+    follow("systemd-upgrade.md", "5d9c6994");
   }
 
   /**

@@ -16,6 +16,7 @@ import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
 import vmft.demo.kv.KvWorkload;
 import vmft.replica.Milestone;
+import vmft.testing.Wait;
 
 /** Replicas of the arbiter are killed and restarted around a failover. */
 @Tag("end-to-end")
@@ -63,7 +64,7 @@ class TestAndSetOutageTest {
       cluster.restartArbiter(0);
       assertThat(backup.await(Milestone.Kind.LIVE, TIMEOUT)).isPresent();
       int answered = clients.answers().count();
-      TestCluster.await("answers arrive", () -> clients.answers().count() > answered + 50);
+      Wait.until("answers arrive", () -> clients.answers().count() > answered + 50);
       clients.stop();
       assertThat(HistoryChecker.check(clients.history())).isEmpty();
     }
@@ -97,6 +98,6 @@ class TestAndSetOutageTest {
 
   private static void startAndAwaitAnswers(KvWorkload clients) throws InterruptedException {
     clients.start();
-    TestCluster.await("answers arrive", () -> clients.answers().count() > 50);
+    Wait.until("answers arrive", () -> clients.answers().count() > 50);
   }
 }

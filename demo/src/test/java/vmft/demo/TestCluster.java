@@ -7,8 +7,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
-import vmft.cluster.Await;
 import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 import vmft.demo.kv.KvWorkload;
@@ -101,11 +99,6 @@ public final class TestCluster implements AutoCloseable {
         return Scenario.run(fault, pair, clients, timing, Screen.none());
       }
     }
-  }
-
-  /** Waits for a condition, at most a minute. */
-  public static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    Await.until(condition::getAsBoolean, Duration.ofMinutes(1), () -> "expected that " + what);
   }
 
   @Override

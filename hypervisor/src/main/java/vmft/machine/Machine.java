@@ -132,6 +132,13 @@ public final class Machine implements ReplayableMachine, AutoCloseable {
     harts.chooseNext();
   }
 
+  /**
+   * Sets what learns of each further boot, on the machine's thread. It must not use the machine.
+   */
+  public void onBoot(Runnable listener) {
+    runner.onBoot = listener;
+  }
+
   private void produce(OutputKind kind, byte[] data) {
     products.add(new Output(count(), kind, data));
   }

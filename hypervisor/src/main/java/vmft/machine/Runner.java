@@ -37,6 +37,9 @@ final class Runner {
   /** Whether a reset starts the guest again, rather than switching the machine off. */
   private final boolean restarts;
 
+  /** See {@link Machine#onBoot}. */
+  Runnable onBoot = () -> {};
+
   /** Whether a debugger has stopped the hart within a run, where devices are not serviced. */
   private boolean observed;
 
@@ -237,6 +240,7 @@ final class Runner {
     board.reset();
     clearMemory();
     board.boot();
+    onBoot.run();
   }
 
   void clearMemory() {

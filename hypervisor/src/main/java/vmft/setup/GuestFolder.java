@@ -54,6 +54,25 @@ public record GuestFolder(GuestFiles files, String append, Integer memoryMiB) {
         files(file, properties), properties.getProperty("append"), memory(file, properties));
   }
 
+  /**
+   * Refuses less memory than the guest asks for, if Linux cannot unpack its initrd there. It would
+   * boot with some of the files, or panic. An uncompressed initrd stays in memory while it is
+   * unpacked, and a tmpfs may fill only half of the rest.
+   */
+  public void requireRoomForInitrd(int givenMiB, String bootArguments) {
+    Path initrd = files.initrd();
+    if (memoryMiB == null || initrd == null || !initrd.toString().endsWith(".cpio")) {
+      return;
+    }
+    long initrdMiB = initrd.toFile().length() >> 20;
+    boolean hasRamfs = bootArguments.matches("(.* )?(root=|rootfstype=ramfs).*");
+    if (givenMiB < Math.min(memoryMiB, (hasRamfs ? 2 : 3) * initrdMiB)) {
+      throw VmftException.badInput(
+          "--memory %d is too little to unpack the guest's %d MiB of files; give it %d, or leave the option out",
+          givenMiB, initrdMiB, memoryMiB);
+    }
+  }
+
   private static GuestFiles files(Path file, Properties properties) {
     try {
       return new GuestFiles(

@@ -49,9 +49,12 @@ public final class Guests {
         .orElse(path);
   }
 
-  /** The name of the version for an architecture of a guest that comes with vmft or is built. */
+  /** The name of a guest's version for an architecture. The small riscv64 guests have no suffix. */
   public static String nameFor(String guest, Architecture architecture) {
-    return architecture == Architecture.RISCV64 ? guest : guest + "-" + architecture;
+    String version = guest + "-" + architecture;
+    return architecture == Architecture.RISCV64 && !Files.exists(resolve(version))
+        ? guest
+        : version;
   }
 
   /** Resolves a guest's name as {@link #resolve} does, but refuses a guest that does not exist. */

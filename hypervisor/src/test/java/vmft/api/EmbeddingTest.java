@@ -71,10 +71,9 @@ class EmbeddingTest {
   }
 
   @Test
-  void everyStartNamesTheFolderThatTakesNoNativeCode() throws Exception {
-    assertThat(program(Map.of("JAVA_TOOL_OPTIONS", "-Djna.tmpdir=o.c/full"), "run run"))
-        .hasSize(2)
-        .allSatisfy(it -> assertThat(it).startsWith("UNAVAILABLE").contains("o.c/full"));
+  void machineNeedsNoFolderThatTakesNativeCode() throws Exception {
+    assertThat(program(Map.of("JAVA_TOOL_OPTIONS", "-Djna.tmpdir=o.c/full"), "run"))
+        .containsExactly("window");
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,6 +49,21 @@ class GuestFolderTest {
   void fileOfAnyEditorIsRead(String encoding, String text) throws IOException {
     Files.write(folder.resolve("guest.properties"), text.getBytes(Charset.forName(encoding)));
     assertThat(GuestFolder.property(folder, "kernel")).contains("größe.elf");
+  }
+
+  @Test
+  void memoryThatCannotHoldTheUnpackedInitrdIsRefused() throws IOException {
+    try (RandomAccessFile initrd = new RandomAccessFile(folder + "/initramfs.cpio", "rw")) {
+      initrd.setLength(352 << 20);
+    }
+    GuestFolder guest = folder("initrd=initramfs.cpio\nmemory-mib=1152\n");
+
+    assertThatThrownBy(() -> guest.requireRoomForInitrd(1024, "quiet"))
+        .hasMessageContainingAll("--memory 1024", "352 MiB of files", "give it 1152");
+    assertThatThrownBy(() -> guest.requireRoomForInitrd(640, "quiet rootfstype=ramfs"))
+        .hasMessageContaining("--memory 640");
+    guest.requireRoomForInitrd(1024, "quiet rootfstype=ramfs");
+    guest.requireRoomForInitrd(1100, "quiet");
   }
 
   @Test

@@ -84,7 +84,7 @@ public sealed interface Message {
    * The backup has the same initial state and is ready to replay.
    *
    * @param silenceCap as in {@link Hello}: the lower cap of both replicas
-   * @param knowsWallClock whether it can replay {@link vmft.log.LogEntry.WallClockSet}
+   * @param knowsWallClock false for a release before 1.3, which is refused
    */
   record Welcome(long silenceCap, boolean knowsWallClock) implements Message {
     /** Creates a message without a cap. */

@@ -17,8 +17,7 @@ import vmft.log.MalformedDataException;
  * </pre>
  *
  * <p>Any host that could join may ask a replica on the port of its logging channel. A connection
- * may carry one question after another; replicas up to the fourth preview close it at the second.
- * The subjects:
+ * may carry one question after another. The subjects:
  *
  * <ul>
  *   <li>{@code status}: what {@code vmft status --json} shows.
@@ -42,10 +41,7 @@ final class QuestionCodec {
   private static final int ANSWER = 2;
   private static final int HEADER_BYTES = 3;
 
-  /**
-   * An order to take a snapshot names the guest's files. Releases up to the third preview accept
-   * 100.
-   */
+  /** An order to take a snapshot names the guest's files. */
   private static final int MAX_SUBJECT_BYTES = 1_000_000;
 
   private QuestionCodec() {}

@@ -90,7 +90,6 @@ final class BackupLink {
 
   private final EntryEncoder unsent = new EntryEncoder();
   private final Deque<Unacknowledged> unacknowledged = new ArrayDeque<>();
-  private boolean knowsWallClock;
   private int snapshots;
   private long snapshotAt;
 
@@ -161,13 +160,7 @@ final class BackupLink {
 
   // ---- pairing ---------------------------------------------------------------------------------
 
-  void onWelcome(Welcome welcome) {
-    knowsWallClock = welcome.knowsWallClock();
-  }
-
-  boolean knowsWallClock() {
-    return knowsWallClock;
-  }
+  void onWelcome(Welcome welcome) {}
 
   /**
    * The backup gets the machine's state and the log from there on.
@@ -481,6 +474,10 @@ final class BackupLink {
         guestIsSlowed && !isCloseBehind(now),
         ownStoreEnd,
         patience.longestSilence(now));
+  }
+
+  void onFrame() {
+    throttle.onFrame();
   }
 
   void onGuestRan() {

@@ -56,9 +56,6 @@ public final class FollowerProtocol extends ReplicaProtocol {
   /** The other backup of this replica's term, which its claim would keep. */
   ReplicaId sibling = ReplicaId.NONE;
 
-  /** Whether it joins a machine of an older release. */
-  boolean newerRelease;
-
   /** See {@link Hello#takesOver}. */
   boolean takesOver;
 
@@ -183,15 +180,6 @@ public final class FollowerProtocol extends ReplicaProtocol {
   /** See {@link Hello#takesOver}. */
   public boolean takesOver() {
     return takesOver;
-  }
-
-  /**
-   * Whether the log is from an older release that cannot hand its machine over. This replica then
-   * follows it, which works as long as both produce the same outputs. Digests may differ, because
-   * devices can have more state.
-   */
-  public boolean followsOlderRelease() {
-    return newerRelease && !takesOver;
   }
 
   /** The shared disk now belongs to this replica. */

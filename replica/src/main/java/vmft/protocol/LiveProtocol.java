@@ -22,6 +22,7 @@ import vmft.core.Program;
 import vmft.engine.GuestClock;
 import vmft.log.Invariants;
 import vmft.log.LogEntry;
+import vmft.log.LogEntry.OutputKind;
 import vmft.log.LogEntry.PoweredOff;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
@@ -302,12 +303,6 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     return newcomer != null && newcomer.backup.takesOver();
   }
 
-  /** Whether the log may have a {@link LogEntry.WallClockSet}, which older backups cannot read. */
-  public boolean maySetWallClock() {
-    return !backups.any(it -> !it.knowsWallClock())
-        && (newcomer == null || newcomer.backup.knowsWallClock());
-  }
-
   /** The next part of the captured state. */
   public void onSnapshotPart(byte[] data) {
     newcomer.send(new SnapshotPart(data));
@@ -419,6 +414,11 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     shared.outputs().hold(output, entry, awaitedCount);
     for (BackupLink backup : backups) {
       backup.onOutput(entry, awaitedCount);
+    }
+    if (newcomer != null
+        && output.kind() != OutputKind.CONSOLE
+        && output.kind() != OutputKind.DISK) {
+      newcomer.backup.onFrame();
     }
     checkInvariants();
   }

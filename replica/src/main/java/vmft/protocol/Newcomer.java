@@ -11,6 +11,7 @@ import vmft.channel.Message.Refusal;
 import vmft.channel.Message.Snapshot;
 import vmft.channel.Message.Welcome;
 import vmft.channel.Peer;
+import vmft.core.Version;
 import vmft.log.LogPosition;
 
 /**
@@ -76,6 +77,8 @@ final class Newcomer {
   void onMessage(Message message, long now) {
     if (backup.isPaired()) {
       LogSender.receive(backup, message, now).ifPresent(this::fail);
+    } else if (message instanceof Welcome welcome && !welcome.knowsWallClock()) {
+      fail(Version.refusal("the backup runs release 1.2 or earlier"));
     } else if (message instanceof Welcome welcome) {
       backupsCap = welcome.silenceCap();
       backup.onWelcome(welcome);

@@ -24,6 +24,18 @@ final class Throttle {
    */
   private static final long JOINING_INTERVAL = TimeUnit.MILLISECONDS.toNanos(700);
 
+  /**
+   * The time for which a joining backup does not slow down a guest with clients. It must end,
+   * because a backup that is no faster than that guest would never protect it.
+   */
+  private static final long GRACE_TIME = TimeUnit.SECONDS.toNanos(10);
+
+  /** The least share of a guest with clients, until three grace times have passed. */
+  private static final double SHARE_FOR_CLIENTS = 0.5;
+
+  /** A guest without clients sends fewer frames in an interval: its reports, and ARP. */
+  private static final int FRAMES_OF_CLIENTS = 4;
+
   // The guest's speed while the backup catches up, as a part of the backup's.
   private static final double MIN_PACE = 0.6;
   private static final double MAX_PACE = 0.8;
@@ -37,6 +49,13 @@ final class Throttle {
 
   private long interval = ADJUSTMENT_INTERVAL;
   private double share = 1;
+
+  /** The time that the backup has spent far behind. */
+  private long behind;
+
+  /** The number of frames that the guest has sent in this interval. */
+  private int frames;
+
   private long adjustedAt;
   private long lastLogged;
   private long lastReplayed;
@@ -53,7 +72,10 @@ final class Throttle {
    */
   void onTurn(long now, long lag, long logged, long replayed) {
     if (now - adjustedAt >= (lag > HIGH_LAG ? interval : ADJUSTMENT_INTERVAL)) {
+      behind += lag > HIGH_LAG ? interval : 0;
       adjust(lag, logged - lastLogged, replayed - lastReplayed);
+      share = Math.max(share, leastShare());
+      frames = 0;
       adjustedAt = now;
       lastLogged = logged;
       lastReplayed = replayed;
@@ -68,10 +90,22 @@ final class Throttle {
   /** Compares speeds, because the lag shows a new share only once the backup has got that far. */
   private void adjust(long lag, long logged, long replayed) {
     if (lag > HIGH_LAG && logged > MAX_PACE * replayed) {
-      share = Math.max(MIN_SHARE, share * SLOWER);
+      share *= SLOWER;
     } else if (lag < LOW_LAG || logged < MIN_PACE * replayed) {
       share = Math.min(1, share * FASTER);
     }
+  }
+
+  private double leastShare() {
+    boolean givesWay = interval == JOINING_INTERVAL && frames >= FRAMES_OF_CLIENTS;
+    return !givesWay || behind > 3 * GRACE_TIME
+        ? MIN_SHARE
+        : behind > GRACE_TIME ? SHARE_FOR_CLIENTS : 1;
+  }
+
+  /** The guest has sent a frame. */
+  void onFrame() {
+    frames++;
   }
 
   void setJoining(boolean joining) {

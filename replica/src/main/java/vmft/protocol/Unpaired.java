@@ -24,11 +24,12 @@ abstract sealed class Unpaired extends FollowerState permits Waiting, Asking {
   }
 
   private void onHello(Hello hello, long now) {
-    follower.newerRelease =
-        this instanceof Asking && follower.own.machineVersion() > hello.identity().machineVersion();
-    follower.takesOver = follower.newerRelease && hello.takesOver();
+    follower.takesOver =
+        this instanceof Asking
+            && hello.takesOver()
+            && follower.own.machineVersion() > hello.identity().machineVersion();
     MachineIdentity machine =
-        follower.newerRelease ? hello.identity().continuedBy(follower.own) : hello.identity();
+        follower.takesOver ? hello.identity().continuedBy(follower.own) : hello.identity();
     List<String> differences = follower.own.differencesFrom(machine);
     if (!shared.arbiter().names(hello.arbiter())) {
       differences.add(

@@ -365,10 +365,8 @@ public final class FollowerReplica extends Replica {
   }
 
   private void compareDigest(StateDigested expected, ReplayableMachine standing) {
-    if (!protocol.followsOlderRelease()) {
-      DigestCheck.strict(expected, standing);
-      digestsCompared++;
-    }
+    DigestCheck.strict(expected, standing);
+    digestsCompared++;
   }
 
   private void onOutput(Output output, LogPosition entry) {

@@ -443,7 +443,7 @@ public final class LiveReplica extends Replica {
   }
 
   private boolean runGuest(long now) {
-    boolean follows = protocol.maySetWallClock() && !debugging.keepsMachine();
+    boolean follows = !debugging.keepsMachine();
     recorder.followWallClock(follows ? ports.wallClockAt(now) : OptionalLong.empty(), now);
     markTime(now);
     RunLoop.Turn turn = loop.turn(now, Long.MAX_VALUE, limit -> run.until(limit, timersDue(), now));

@@ -104,6 +104,25 @@ public final class ImageCopy {
     image.flush();
   }
 
+  /** Asks the source what {@link #copyAll} would ask, and writes nothing. */
+  public void rehearse() throws IOException {
+    for (int region : differing.stream().toArray()) {
+      ByteRange range = layout.rangeOf(region);
+      var _ = differences(range.offset() / layout.blockBytes(), blocksOf(range));
+    }
+  }
+
+  private int blocksOf(ByteRange range) {
+    return (int) Math.ceilDiv(range.length(), layout.blockBytes());
+  }
+
+  private byte[] differences(long first, int count) throws IOException {
+    Checksums own =
+        image.locked(
+            () -> image.table().page(layout.regionOf(first)).copy(layout.indexOf(first), count));
+    return source.differences(hash.key(), first, own.toBytes());
+  }
+
   /**
    * Copies the blocks that differ now, without a flush.
    *
@@ -111,11 +130,8 @@ public final class ImageCopy {
    */
   public void copy(ByteRange range) throws IOException {
     long first = range.offset() / layout.blockBytes();
-    int count = (int) ((range.length() + layout.blockBytes() - 1) / layout.blockBytes());
-    int region = layout.regionOf(first);
-    Checksums own =
-        image.locked(() -> image.table().page(region).copy(layout.indexOf(first), count));
-    byte[] answer = source.differences(hash.key(), first, own.toBytes());
+    int count = blocksOf(range);
+    byte[] answer = differences(first, count);
     Blocks theirs = new Blocks(layout, first, count);
     BitSet changed = decode(ByteBuffer.wrap(answer), theirs);
     keepDisputed(theirs, changed);
@@ -131,7 +147,7 @@ public final class ImageCopy {
       image.expect(first + index, theirs.expected.get(index));
     }
     synchronized (this) {
-      left.clear(region);
+      left.clear(layout.regionOf(first));
     }
   }
 

@@ -252,14 +252,13 @@ class JoinTest {
     assertThat(live.reason()).endsWith("does not reach the clients' network");
   }
 
-  /** Releases up to 99cf117a ignore the version in {@link Join}. */
   @Test
-  void newerReleaseFollowsOneThatCannotHandOver() {
+  void newerReleaseRefusesALogThatItCannotReplay() {
     connected = false;
     join(release(2));
     joiner.onMessage(ReplicaId.NONE, new Hello(release(1), 0, JOIN.arbiter(), false), now);
-    assertThat(joiner.state()).isEqualTo(JOINING);
-    assertThat(joiner.followsOlderRelease()).isTrue();
+    assertThat(joiner.state()).isEqualTo(HALTED);
+    assertThat(joiner.reason()).contains("primary has 'b-1', backup has 'b-2'");
   }
 
   @Test

@@ -12,6 +12,7 @@ class ThrottleTest {
 
   private final Throttle throttle = new Throttle();
   private final LagMeter lag = new LagMeter();
+  private boolean hasClients;
   private long now;
   private double executed;
   private long produced;
@@ -33,6 +34,9 @@ class ThrottleTest {
         waiting += step;
       } else {
         throttle.onRun();
+        if (hasClients) {
+          throttle.onFrame();
+        }
         produced += step;
         waiting = 0;
       }
@@ -109,5 +113,26 @@ class ThrottleTest {
     assertThat(lag.lag(now))
         .as("close enough to protect, within a minute")
         .isLessThanOrEqualTo(100 * MS);
+  }
+
+  @Test
+  void joiningBackupGivesWayToClientsUntilItHasHadTimeToWarmUp() {
+    throttle.setJoining(true);
+    hasClients = true;
+
+    passSeconds(9, 0.2);
+    assertThat(leastShare).isEqualTo(1);
+    passSeconds(20, 0.2);
+    assertThat(leastShare).isEqualTo(0.5);
+    passSeconds(20, 0.2);
+    assertThat(leastShare).as("it would never catch up").isLessThan(0.2);
+  }
+
+  @Test
+  void joiningBackupSlowsAGuestWithoutClientsAtOnce() {
+    throttle.setJoining(true);
+    passSeconds(3, 0.2);
+
+    assertThat(leastShare).isLessThan(1);
   }
 }

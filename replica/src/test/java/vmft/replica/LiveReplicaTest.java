@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import vmft.channel.Message.Acknowledgement;
 import vmft.channel.Message.Welcome;
 import vmft.channel.ReplicaId;
@@ -141,15 +139,11 @@ class LiveReplicaTest {
         .containsExactly(60_030L, 50_000L);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void logSetsTheClockOnlyIfBackupCanReplayThat(boolean backupCan) {
-    LiveReplica replica = primary(new Welcome(0, backupCan));
-    replica.onDiskOpened(5);
-    ports.wallClock = 60 * SECOND;
-    replica.turn(100);
-    assertThat(replica.state()).isEqualTo(ReplicaState.PRIMARY);
-    assertThat(log.stream().anyMatch(WallClockSet.class::isInstance)).isEqualTo(backupCan);
+  @Test
+  void backupThatCannotReplayTheClockIsRefusedWithTheWayUp() {
+    LiveReplica replica = primary(new Welcome(0, false));
+    assertThat(replica.state()).isEqualTo(ReplicaState.HALTED);
+    assertThat(replica.status(5).reason()).endsWith("upgrade all hosts to 1.3 first");
   }
 
   private LiveReplica primary() {

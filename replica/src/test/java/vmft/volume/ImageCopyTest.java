@@ -16,8 +16,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import vmft.nbd.store.BlockStore;
-import vmft.nbd.store.FileStore;
 
 class ImageCopyTest {
   private static final int BYTES = 32 * MIB + 1024;
@@ -95,19 +93,6 @@ class ImageCopyTest {
 
     assertThat(backup.kept).containsExactly(3L * MIB);
     assertThat(backup.image).hasSameBinaryContentAs(live.image);
-  }
-
-  @Test
-  void olderReleaseVouchesForNoBlock() throws IOException {
-    live.write(MIB + BLOCK, noise(BLOCK, 7)).write(BYTES - 512, noise(512, 8));
-    live.checked.trim(2 * MIB, MIB);
-
-    try (BlockStore served = FileStore.peek(live.image)) {
-      new ImageCopy(backup.checked, new PlainSource(served, backup.checked), backup).copyAll();
-    }
-
-    assertThat(backup.image).hasSameBinaryContentAs(live.image);
-    assertThat(backup.kept).contains((long) MIB + BLOCK, 32L * MIB).doesNotContain((long) MIB);
   }
 
   @Test

@@ -14,8 +14,6 @@ public enum Reached {
   /** Nobody, but the question has come from that address. */
   SAME_SOURCE,
   NOBODY,
-  /** The other host runs a release that does not know the question. */
-  UNKNOWN,
   /** The other host has not answered. */
   SILENT
 }

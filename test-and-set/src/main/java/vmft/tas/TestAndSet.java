@@ -47,12 +47,10 @@ public interface TestAndSet extends AutoCloseable {
    * answer contains every claim that was won before this call.
    *
    * @param end exclusive
-   * @param expected about how many there are
    * @return always completes normally, at the latest soon after the timeout, with {@code
    *     Optional.empty()} if no majority answered
    */
-  CompletionStage<Optional<List<Winner>>> winners(
-      String from, String end, int expected, Duration timeout);
+  CompletionStage<Optional<List<Winner>>> winners(String from, String end, Duration timeout);
 
   @Override
   void close();

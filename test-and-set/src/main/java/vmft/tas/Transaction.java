@@ -18,10 +18,10 @@ public record Transaction(List<Claim> claims, List<Condition> conditions) {
   public static final String HOST_PREFIX = "~host/";
 
   /**
-   * The field by which a host's record says that its server applies transactions. A server of
-   * release 1.3 would skip such a log entry.
+   * The field of a host's record with its release. A host of release 1.3 has none, and its server
+   * would skip the log entry of a transaction.
    */
-  public static final String SUPPORT = "tx";
+  public static final String RELEASE_FIELD = "v";
 
   public Transaction {
     if (claims.isEmpty()

@@ -173,7 +173,7 @@ public final class BenchCommand extends Subcommand {
       paramLabel = "NAME",
       split = ",",
       description =
-          "Measure only these PROGRAMS, or services of SERVICES and REPLAY, such as lua,boot or redis; of COST, hosts, folder, web or recovery;"
+          "Measure only these PROGRAMS, or services of SERVICES and REPLAY, such as lua,boot or redis; of COST, hosts, folder, web, recovery or blackout;"
               + " of TAKEOVER, kill, freeze, kill-leader or freeze-leader; of VOLUME, alone or protected. SERVICES also takes protected or address, as in redis,protected.")
   private List<String> only = List.of();
 
@@ -264,8 +264,7 @@ public final class BenchCommand extends Subcommand {
       notes.add(Program.named("Linux guests run slower on this host; see ./vmft doctor"));
     }
     if (beside != null && Lineup.lacksClassArchive(beside)) {
-      notes.add(
-          "the other vmft has no archive of classes, so it starts slowly; build it in a clone");
+      notes.add("the other vmft has no cache of classes, so it starts slowly; build it in a clone");
     }
     return notes;
   }
@@ -298,7 +297,12 @@ public final class BenchCommand extends Subcommand {
       case DISK -> new DiskBenchmark(bench, linux, quick ? 1 : 4).measure();
       case VOLUME ->
           new VolumeBenchmark(lineup, first, linux, quick ? 4 : 16).measure(selected(topic));
-      case COST -> CostBenchmark.measure(lineup, selected(topic), first, smallGuestFolder(first));
+      case COST ->
+          CostBenchmark.measure(
+              lineup,
+              selected(topic),
+              Optional.of(first).filter(_ -> isGiven("--arch")),
+              () -> smallGuestFolder(first));
       case NBD -> new NbdBenchmark(bench).measure();
       case STREAM -> new StreamBenchmark(bench, linux, quick ? 16 : 512).measure();
       case DURABLE -> {

@@ -9,7 +9,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
@@ -23,33 +25,46 @@ import vmft.machine.Architecture;
 /**
  * What hosts, an idle machine and commands cost with default settings. All commands go through a
  * launcher, because that chooses the options of their JVMs.
+ *
+ * @param architecture of services; empty for the default of each release
  */
-record CostBenchmark(Lineup lineup, String contender, Architecture architecture) {
-  static final List<String> PARTS = List.of("hosts", "folder", "web", "recovery");
+record CostBenchmark(Lineup lineup, String contender, Optional<Architecture> architecture) {
+  static final List<String> PARTS = List.of("hosts", "folder", "web", "recovery", "blackout");
 
   /** The first start of a service downloads its packages. */
   private static final Duration BUILD = Duration.ofMinutes(15);
 
   private static final int ANSWER_MILLIS = 1000;
 
-  static void measure(Lineup lineup, List<String> parts, Architecture architecture, Path guest)
+  static void measure(
+      Lineup lineup, List<String> parts, Optional<Architecture> architecture, Supplier<Path> guest)
       throws IOException, InterruptedException {
     for (int run = 1; run <= lineup.bench().repetitions(); run++) {
       for (String contender : lineup.releases(Lineup.VMFT)) {
         CostBenchmark cost = new CostBenchmark(lineup, contender, architecture);
         if (parts.contains("hosts")) {
-          lineup.onHosts(contender, hosts -> cost.hosts(hosts, guest));
+          lineup.onHosts(contender, hosts -> cost.hosts(hosts, guest.get()));
         }
         if (parts.contains("folder")) {
           cost.folder();
         }
         WebServerCost web = new WebServerCost(cost, lineup, contender);
         if (parts.contains("web")) {
-          web.onOneComputer();
+          String home = "web-" + contender.replace(' ', '-');
+          web.onOneComputer(Files.createDirectories(lineup.bench().scratch(home)), run == 1);
         }
         if (parts.contains("recovery")) {
-          lineup.onHosts(contender, web::onHosts);
+          lineup.onHosts(contender, hosts -> web.onHosts(hosts, true));
         }
+        if (parts.contains("blackout")) {
+          lineup.onHosts(contender, hosts -> web.onHosts(hosts, false));
+        }
+      }
+    }
+    for (String start : parts.contains("web") ? WebServerCost.STARTS : List.<String>of()) {
+      for (String figure : List.of(StartProfile.ELAPSED, WebServerCost.CPU_TIME)) {
+        WebServerCost.sheetOf(lineup, start)
+            .addRatio(new Lineup.Ratio(Lineup.VMFT, Lineup.OTHER_VMFT), ": " + figure);
       }
     }
   }
@@ -128,12 +143,10 @@ record CostBenchmark(Lineup lineup, String contender, Architecture architecture)
     add("a folder, second time: CPU time until both", "s", second.cpu);
   }
 
-  /** Adds the option after the first word. Releases without amd64 do not know it. */
+  /** Adds the option after the first word. */
   List<String> withArchitecture(List<String> words) {
     List<String> all = new ArrayList<>(words);
-    if (architecture != Architecture.RISCV64) {
-      all.add(1, "--arch=" + architecture);
-    }
+    architecture.ifPresent(it -> all.add(1, "--arch=" + it));
     return all;
   }
 

@@ -79,7 +79,7 @@ record Lineup(
     // Up to 1.1, the module lay at the top.
     Path jars = clone.resolve(Files.exists(clone.resolve("checks")) ? "checks/lab" : "lab");
     File[] archives =
-        jars.resolve("target").toFile().listFiles((folder, name) -> name.endsWith(".jsa"));
+        jars.resolve("target").toFile().listFiles((folder, name) -> name.matches(".*\\.(aot|jsa)"));
     return archives != null && Stream.of(archives).anyMatch(it -> it.length() == 0);
   }
 

@@ -114,7 +114,8 @@ record TraceCache(Lineup lineup, Path cache) {
       throws IOException, InterruptedException {
     lineup.bench().progress("building %s, unless it is up to date".formatted(name));
     List<String> image = Programs.concat(lineup.launcher(Lineup.VMFT, List.of("image")), options);
-    Session.run("image " + name, Programs.concat(image, List.of("--name=" + name)));
+    Session.run(
+        "image " + name, Programs.concat(image, List.of("--name=" + name, "--arch=riscv64")));
     return GuestFolder.read(Guests.resolve(name));
   }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import vmft.channel.HostAndPort;
 import vmft.cluster.Await;
@@ -16,26 +17,52 @@ import vmft.core.UserFolders;
 import vmft.demo.scenario.Demo;
 
 /**
- * What the durable web server of docs/tutorials/PROTECT.md costs, on one computer and on three
- * hosts.
+ * What it costs to start the web server of docs/tutorials/PROTECT.md, on one computer and after a
+ * power cut of three hosts.
  */
 record WebServerCost(CostBenchmark cost, Lineup lineup, String contender) {
-  /** Only the second start counts, because the first one may build the guest. */
-  void onOneComputer() throws IOException, InterruptedException {
-    Path home = Files.createTempDirectory(lineup.bench().scratch(""), "web");
-    List<String> up = Programs.concat(List.of("up", "--detach"), server(home, FreePorts.next()));
-    for (boolean counts : List.of(false, true)) {
-      long began = System.nanoTime();
+  static final List<String> STARTS = List.of("up", "start", "protect hello");
+  static final String CPU_TIME = "CPU time";
+
+  /**
+   * @param mayBuild whether the guest may be missing, so that a first start does not count
+   */
+  void onOneComputer(Path home, boolean mayBuild) throws IOException, InterruptedException {
+    List<String> up =
+        Programs.concat(List.of("up", "--detach"), server(home, FreePorts.next(), true));
+    List<String> stop = List.of("stop", "web");
+    for (boolean counts : mayBuild ? List.of(false, true) : List.of(true)) {
       try {
-        type(home, up);
         if (counts) {
-          cost.add("web server on one computer: until up returns", "s", Demo.secondsSince(began));
+          profile("up", home, "web", up);
+          type(home, stop);
+          profile("start", home, "web", List.of("start", "web"));
+        } else {
+          type(home, up);
         }
       } finally {
-        type(home, List.of("stop", "web"));
+        type(home, stop);
         type(home, List.of("remove", "web", "--discard"));
       }
     }
+    profile("protect hello", home, "hello", List.of("protect", "hello"));
+  }
+
+  private void profile(String start, Path home, String machine, List<String> arguments)
+      throws IOException, InterruptedException {
+    Path logs = home.resolve("vmft/local/machine-%s/logs".formatted(machine));
+    StartProfile profile =
+        StartProfile.of(lineup.launcherIn(home, contender, arguments), home, logs);
+    Sheet sheet = sheetOf(lineup, start);
+    profile.phases().forEach((phase, seconds) -> sheet.add(contender + ": " + phase, "s", seconds));
+    sheet.add(contender + ": " + CPU_TIME, "s", profile.cpuSeconds());
+    profile.threads().forEach((name, seconds) -> sheet.add(contender + ": " + name, "s", seconds));
+  }
+
+  static Sheet sheetOf(Lineup lineup, String start) {
+    return lineup
+        .bench()
+        .sheet(start + " on one computer", "where a start goes: by phase, process and thread");
   }
 
   private void type(Path home, List<String> arguments) throws IOException, InterruptedException {
@@ -43,12 +70,12 @@ record WebServerCost(CostBenchmark cost, Lineup lineup, String contender) {
   }
 
   /** The hosts of a lab cannot download, so they get this user's cache. */
-  void onHosts(HostGroup hosts) throws IOException, InterruptedException {
+  void onHosts(HostGroup hosts, boolean durable) throws IOException, InterruptedException {
     List<String> cache =
         List.of("env", "XDG_CACHE_HOME=" + UserFolders.cache(System.getenv()).getParent());
     hosts.use(arguments -> Programs.concat(cache, lineup.launcher(contender, arguments)));
     HostAndPort port = Lab.isPresent() ? new HostAndPort("a", 8080) : Cluster.freePort();
-    hosts.startAll().up("a", server(hosts.folder(), port.port()));
+    hosts.startAll().up("a", server(hosts.folder(), port.port(), durable));
     awaitAnswer(port);
     cost.command(hosts, "exec -- true", "exec", "web", "--", "true");
 
@@ -56,7 +83,8 @@ record WebServerCost(CostBenchmark cost, Lineup lineup, String contender) {
     long began = System.nanoTime();
     hosts.bootAll();
     awaitAnswer(port);
-    cost.add("web server: from a power cut's end until it answers", "s", Demo.secondsSince(began));
+    String name = durable ? "durable web server" : "web server";
+    cost.add(name + ": from a power cut's end until it answers", "s", Demo.secondsSince(began));
   }
 
   private static void awaitAnswer(HostAndPort port) throws InterruptedException {
@@ -71,20 +99,17 @@ record WebServerCost(CostBenchmark cost, Lineup lineup, String contender) {
         "the web server did not answer");
   }
 
-  private List<String> server(Path folder, int port) throws IOException {
+  private List<String> server(Path folder, int port, boolean durable) throws IOException {
     Path pages = Files.createDirectories(folder.resolve("www"));
     Files.writeString(pages.resolve("index.html"), "hello\n");
-    return cost.withArchitecture(
-        List.of(
-            "web",
-            "--copy=" + pages + ":/www",
-            "--volume=/data:32M",
-            "--publish=" + port + ":80",
-            "--durable",
-            "--",
-            "httpd",
-            "-f",
-            "-h",
-            "/www"));
+    List<String> words =
+        new ArrayList<>(
+            List.of(
+                "web",
+                "--copy=" + pages + ":/www",
+                "--volume=/data:32M",
+                "--publish=" + port + ":80"));
+    words.addAll(durable ? List.of("--durable") : List.of());
+    return cost.withArchitecture(Programs.concat(words, "--", "httpd", "-f", "-h", "/www"));
   }
 }

@@ -8,43 +8,28 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import vmft.cluster.Await;
 import vmft.cluster.ClusterException;
 import vmft.cluster.HostGroup;
-import vmft.cluster.Programs;
 import vmft.cluster.VmftProcess;
 import vmft.replica.ReplicaStatus;
 
 /**
- * A machine as releases without {@code up --detach} ran it: the hosts a and b each have an {@code
- * up} in the foreground.
+ * A machine that is not detached: the hosts a and b each have an {@code up} in the foreground.
  *
  * @param guest name or folder
- * @param ownOptions what each {@code up} on a host gets
  */
-record ForegroundMachine(HostGroup hosts, Path guest, Function<String, List<String>> ownOptions) {
+record ForegroundMachine(HostGroup hosts, Path guest) {
   static final List<String> REPLICAS = List.of("a", "b");
   static final String THIRD = "c";
   private static final Duration HAND_OVER = Duration.ofSeconds(15);
-
-  /** Turns the arguments of vmft into a command line of a release from this clone's history. */
-  static UnaryOperator<List<String>> release(String commit) {
-    Map<String, String> user = System.getenv();
-    String tool = user.getOrDefault("VMFT_HOME", ".") + "/tools/release";
-    String builds = user.getOrDefault("XDG_CACHE_HOME", user.get("HOME") + "/.cache");
-    List<String> command = List.of("env", "XDG_CACHE_HOME=" + builds, tool, commit);
-    return arguments -> Programs.concat(command, arguments);
-  }
 
   /** Starts {@code up} on a host. */
   VmftProcess up(String host, List<String> options) throws IOException {
     List<String> up =
         new ArrayList<>(List.of("up", guest.toString(), "--console=" + console(host)));
-    up.addAll(ownOptions.apply(host));
     up.addAll(options);
     return hosts.start(host, up);
   }
@@ -104,10 +89,6 @@ record ForegroundMachine(HostGroup hosts, Path guest, Function<String, List<Stri
     }
     replica.handOver(HAND_OVER);
     return true;
-  }
-
-  void awaitEnd(VmftProcess process) throws InterruptedException {
-    await(() -> !process.isAlive(), process.name() + " did not end");
   }
 
   void awaitBackup() throws InterruptedException {

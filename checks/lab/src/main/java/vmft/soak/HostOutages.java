@@ -13,8 +13,11 @@ import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
 import vmft.cluster.HostGroup;
 import vmft.demo.scenario.AnswerTimes;
+import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
 import vmft.demo.scenario.Proof;
+import vmft.demo.scenario.Screen;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
 import vmft.host.records.HostDisk;
@@ -23,7 +26,7 @@ import vmft.host.records.MachineRecord;
 import vmft.protocol.ReplicaState;
 
 /** One host after the other fails while pgbench works, and returns. */
-final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
+final class HostOutages implements FaultLoop.Clients {
   /** Shared among the addresses. */
   private static final int CLIENTS = 3;
 
@@ -46,13 +49,6 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
    * @param role what the host was for the machine
    */
   record Round(String host, String fault, String role, double pauseMillis, double waitMillis) {}
-
-  /**
-   * How the faults went.
-   *
-   * @param broken why a connection broke that had to survive; empty if none did
-   */
-  record Totals(List<Round> rounds, String broken) {}
 
   /**
    * @param nanos since 1970
@@ -95,8 +91,8 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
     Collections.shuffle(plan, random);
   }
 
-  boolean has(int round) {
-    return round <= plan.size();
+  Faults faults() {
+    return Faults.times(plan.size(), this::strike);
   }
 
   @Override
@@ -112,8 +108,7 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
     TimeUnit.MILLISECONDS.sleep(random.nextInt(500));
   }
 
-  @Override
-  public String strike(int round) throws IOException, InterruptedException {
+  private String strike(int round) throws IOException, InterruptedException {
     String host = plan.get(round - 1).getKey();
     HostFault fault = plan.get(round - 1).getValue();
     Checkup before = hosts.awaitProtection();
@@ -188,8 +183,23 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
     check(proof);
   }
 
+  /** Prints the pause of each fault, and returns the claim. */
+  String claim(Screen screen, Map<String, Object> figures)
+      throws IOException, InterruptedException {
+    List<Round> rounds = rounds();
+    figures.put("rounds", rounds);
+    screen.heading("Pause, and slowest transaction");
+    for (Round it : rounds) {
+      screen.progress(
+          "%-7s %-10s %5.2f s %5.2f s",
+          it.role, it.fault, it.pauseMillis / 1e3, it.waitMillis / 1e3);
+    }
+    double longest = rounds.stream().mapToDouble(Round::pauseMillis).max().orElse(0);
+    return Demo.text("%d faults; longest pause %.2f s.", rounds.size(), longest / 1e3);
+  }
+
   /** Ends the clients first, because pgbench writes its log in large blocks. */
-  Totals totals() throws IOException, InterruptedException {
+  private List<Round> rounds() throws IOException, InterruptedException {
     database.stop();
     List<Round> rounds = new ArrayList<>();
     for (Strike strike : strikes) {
@@ -205,6 +215,6 @@ final class HostOutages implements FaultLoop.Clients, FaultLoop.Faults {
       String fault = strike.fault.name().toLowerCase(Locale.ROOT);
       rounds.add(new Round(strike.host, fault, strike.role, pause, wait));
     }
-    return new Totals(rounds, Pgbench.firstBroken(clients.values()));
+    return rounds;
   }
 }

@@ -19,12 +19,11 @@ import vmft.cluster.FilesOfHost;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.demo.scenario.Demo;
-import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
 import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.Screen;
 import vmft.host.commands.Checkup;
 import vmft.host.records.MachineRecord;
-import vmft.picture.PictureData.Check;
 import vmft.soak.Moments.Moment;
 
 /**
@@ -44,30 +43,24 @@ final class PowerCuts {
    */
   private static final double QUIET_LOAD = 0.25;
 
-  /**
-   * How the cuts went.
-   *
-   * @param secondsToAnswer from the return of the last host, for each recovery that has ended
-   * @param moments how often the power has failed at each
-   */
-  record Totals(
-      int cuts, List<Double> secondsToAnswer, List<Check> lastAudit, Map<String, Integer> moments) {
-    boolean proved() {
-      return lastAudit.stream().allMatch(Check::passed);
-    }
-  }
-
   private final HostGroup hosts;
   private final GuestService service;
   private final Moments moments;
   private final Random random;
+  private final Screen screen;
   private final TornLogs logs;
   private final TornVolumes volumes;
+
+  /** Seconds from the return of the last host until an answer, for each recovery. */
   private final List<Double> recoveries = new ArrayList<>();
+
+  /** How often the power has failed at each moment. */
   private final Map<String, Integer> counts = new TreeMap<>();
+
   private int cuts;
 
-  PowerCuts(GuestService service, Moments moments) {
+  PowerCuts(GuestService service, Moments moments, Screen screen) {
+    this.screen = screen;
     this.hosts = moments.hosts();
     this.service = service;
     this.moments = moments;
@@ -76,25 +69,37 @@ final class PowerCuts {
     this.volumes = new TornVolumes(random.nextLong());
   }
 
-  /**
-   * Stops when the service has lost something. Prints the proof and the verdict.
-   *
-   * @param inTurn see {@link #cutInTurn}
-   */
-  Totals run(int times, boolean inTurn, Screen screen) throws IOException, InterruptedException {
-    FaultLoop.Faults faults = round -> inTurn ? cutInTurn() : cutAtRandom(times, screen);
-    Proof proof = FaultLoop.run(round -> cuts < times, service, faults, screen);
+  Faults atRandom(int times) {
+    return new Faults(_ -> cuts < times, _ -> cutAtRandom(times));
+  }
+
+  /** See {@link #cutInTurn}. */
+  Faults inTurn(int times) {
+    return Faults.times(times, _ -> cutInTurn());
+  }
+
+  /** Completes the proof, prints when the power has failed, and returns the claim. */
+  String claim(Proof proof, Map<String, Object> figures) throws IOException, InterruptedException {
     if (proof.passed()) {
       checkFindings(proof);
     }
+    figures.putAll(
+        Map.of(
+            "cuts",
+            cuts,
+            "secondsToAnswer",
+            recoveries,
+            "moments",
+            counts,
+            "tornLogs",
+            logs.torn()));
     screen.heading("The power has failed");
     counts.forEach((name, number) -> screen.line("%5d  %s".formatted(number, name)));
+    screen.line("Torn log files: " + logs.torn());
     List<Double> seconds = recoveries.stream().sorted().toList();
-    String claim = "%d power cuts; the machine answered again after %.1f to %.1f s, median %.1f s.";
-    int count = seconds.size();
-    screen.conclude(
-        proof, text(claim, cuts, seconds.get(0), seconds.get(count - 1), seconds.get(count / 2)));
-    return new Totals(cuts, recoveries, proof.checks(), counts);
+    return text(
+        "%d power cuts; the machine answered again after %.1f to %.1f s, median %.1f s.",
+        cuts, seconds.getFirst(), seconds.getLast(), seconds.get(seconds.size() / 2));
   }
 
   /** A scrub looks at what the guest has not read. */
@@ -113,7 +118,7 @@ final class PowerCuts {
     return logs;
   }
 
-  private String cutAtRandom(int times, Screen screen) throws IOException, InterruptedException {
+  private String cutAtRandom(int times) throws IOException, InterruptedException {
     screen.line(cut(moments.duringWork()));
     long began = System.nanoTime();
     while (cuts < times && Demo.secondsSince(began) < MAX_SERIES_SECONDS && moments.interrupts()) {

@@ -14,6 +14,9 @@ import vmft.cluster.ConsoleProcess;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
+import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
+import vmft.demo.scenario.Preset;
 import vmft.demo.scenario.Proof;
 import vmft.host.commands.Checkup;
 
@@ -27,7 +30,7 @@ import vmft.host.commands.Checkup;
       "Run it as root. It starts a lab, unless it runs in one.",
       ""
     })
-public final class SoakApplicationsCommand extends LabSoak {
+public final class SoakApplicationsCommand extends Preset {
   private static final String BROKERS_ADDRESS = "10.77.0.51";
   private static final List<String> PACKAGES =
       List.of("--package=mosquitto", "--package=rabbitmq-server");
@@ -38,6 +41,12 @@ public final class SoakApplicationsCommand extends LabSoak {
       defaultValue = "1",
       description = "How often each host loses power (default ${DEFAULT-VALUE}).")
   private int times;
+
+  private BrokerClients clients;
+  private ConsoleProcess psql;
+
+  /** The id of the transaction that stays open. */
+  private String transaction;
 
   @Override
   protected void checkOptions() {
@@ -50,46 +59,64 @@ public final class SoakApplicationsCommand extends LabSoak {
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    Proof proof = new Proof();
-    int cuts = times * HostGroup.NAMES.size();
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_DISKS);
-        BrokerClients clients = new BrokerClients(BROKERS_ADDRESS, folder);
-        ConsoleProcess psql = startMachines(hosts).session()) {
-      clients.open();
-      String transaction =
-          ask(psql, "begin; create table cuts (host text); select txid_current();");
-      screen.progress("all clients are connected");
-      for (int cut = 0; cut < cuts; cut++) {
-        String host = HostGroup.NAMES.get(cut % HostGroup.NAMES.size());
-        List<String> roles =
-            hosts.awaitProtectionOfAll().stream()
-                .map(Checkup::machine)
-                .map(it -> HostGroup.roleOf(host, it) + " of " + it.name())
-                .toList();
-        long start = System.nanoTime();
-        hosts.cutPower(host);
-        ask(psql, "insert into cuts values ('%s') returning host;".formatted(host));
-        clients.awaitMessage();
-        screen.progress(
-            "%s (%s) is off; both machines answered within %.1f s",
-            host, String.join(", ", roles), secondsSince(start));
-        hosts.boot(host);
-        hosts.process(host, "host").awaitReady(HostGroup.PATIENCE);
-      }
-      hosts.awaitProtection();
-      String rows =
-          ask(psql, "commit; select count(*) from cuts where xmin = %s;".formatted(transaction));
-      proof.check(
-          rows.equals(Integer.toString(cuts)),
-          "one transaction committed a row for each power cut",
-          rows + " rows");
-      clients.audit(proof);
-    }
-    return conclude(proof, "no connection broke in " + cuts + " power cuts");
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LAB_WITH_DISKS;
   }
 
-  private Database startMachines(HostGroup hosts) throws IOException, InterruptedException {
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
+    clients = keep(new BrokerClients(BROKERS_ADDRESS, folder));
+    psql = keep(startMachines().session());
+    clients.open();
+    transaction = ask("begin; create table cuts (host text); select txid_current();");
+    screen.progress("all clients are connected");
+    return this::audit;
+  }
+
+  @Override
+  protected Faults faults() {
+    return Faults.times(cuts(), this::cutPower);
+  }
+
+  private int cuts() {
+    return times * HostGroup.NAMES.size();
+  }
+
+  private String cutPower(int round) throws IOException, InterruptedException {
+    String host = HostGroup.NAMES.get((round - 1) % HostGroup.NAMES.size());
+    List<String> roles =
+        hosts.awaitProtectionOfAll().stream()
+            .map(Checkup::machine)
+            .map(it -> HostGroup.roleOf(host, it) + " of " + it.name())
+            .toList();
+    long start = System.nanoTime();
+    hosts.cutPower(host);
+    ask("insert into cuts values ('%s') returning host;".formatted(host));
+    clients.awaitMessage();
+    double seconds = secondsSince(start);
+    hosts.boot(host);
+    hosts.process(host, "host").awaitReady(HostGroup.PATIENCE);
+    return text(
+        "%s (%s) is off; both machines answered within %.1f s",
+        host, String.join(", ", roles), seconds);
+  }
+
+  private void audit(Proof proof) throws IOException, InterruptedException {
+    hosts.awaitProtection();
+    String rows = ask("commit; select count(*) from cuts where xmin = %s;".formatted(transaction));
+    proof.check(
+        rows.equals(Integer.toString(cuts())),
+        "one transaction committed a row for each power cut",
+        rows + " rows");
+    clients.audit(proof);
+  }
+
+  @Override
+  protected String claim(Proof proof) {
+    return "no connection broke in " + cuts() + " power cuts";
+  }
+
+  private Database startMachines() throws IOException, InterruptedException {
     Path script = hosts.folder().resolve("brokers.sh");
     Files.writeString(script, Programs.source(getClass(), "brokers.sh"));
     hosts.use(withOwnCache());
@@ -103,8 +130,7 @@ public final class SoakApplicationsCommand extends LabSoak {
     return Database.on(hosts, () -> new HostAndPort(Lab.GUEST_ADDRESS, Database.PORT));
   }
 
-  private static String ask(ConsoleProcess psql, String statements)
-      throws IOException, InterruptedException {
+  private String ask(String statements) throws IOException, InterruptedException {
     return psql.ask(statements, Pattern.compile("(.+)"), HostGroup.PATIENCE)
         .orElseThrow(
             () -> new ClusterException("psql: " + psql.lastErrorLine().orElse("no answer")));

@@ -11,9 +11,10 @@ import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
 import vmft.core.FreePorts;
 import vmft.demo.hosts.FiveHosts;
-import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
+import vmft.demo.scenario.Preset;
 import vmft.demo.scenario.Proof;
-import vmft.picture.PictureData.Check;
 
 /** {@code vmft soak backups}: one connection to PostgreSQL, through drains and double failures. */
 @Command(
@@ -22,7 +23,7 @@ import vmft.picture.PictureData.Check;
       "Five hosts on this computer run PostgreSQL under pgbench. First a host dies during each of N drains. Then the machine gets two backups, and loses two hosts N times. The one connection must stay, and no committed transaction may be lost.",
       ""
     })
-public final class SoakBackupsCommand extends Demo {
+public final class SoakBackupsCommand extends Preset {
   @Option(
       names = "--times",
       paramLabel = "N",
@@ -36,10 +37,7 @@ public final class SoakBackupsCommand extends Demo {
   private boolean durable;
 
   private Path guest;
-
-  /** The outcome, also printed by {@code --json}. */
-  private record Results(boolean verdict, double pauseMillis, List<Check> checks)
-      implements Result {}
+  private Pgbench client;
 
   @Override
   protected void checkOptions() {
@@ -48,30 +46,47 @@ public final class SoakBackupsCommand extends Demo {
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK, FiveHosts.NAMES)) {
-      HostAndPort server = new HostAndPort("127.0.0.1", FreePorts.next());
-      HostAndPort network = hosts.startSwitch("--publish=%s:%d".formatted(server, Database.PORT));
-      screen.line(hosts.startAll().up("a", machine(network)));
-      Database database = Database.on(hosts, () -> server);
-      Pgbench client = database.load(server, 1);
-      FiveHosts five = new FiveHosts(hosts, random);
-      for (int round = 1; round <= 2 * times && client.broken().isEmpty(); round++) {
-        if (round == times + 1) {
-          screen.line(hosts.up("a", List.of(Database.NAME, "--backups=2")));
-        }
-        String fault = round <= times ? five.drainAndLoseOne() : five.loseTwo();
-        screen.line("%5d  %s".formatted(round, fault));
-        client.awaitCommits();
-      }
-      Proof proof = new Proof();
-      database.audit(proof);
-      proof.checkNo(client.broken(), "the connection stayed", 2 * times + " rounds");
-      double pause = client.answers().delays(0, Long.MAX_VALUE).pauseMillis();
-      String claim =
-          text("%d drains and %<d double failures; longest pause %.1f s.", times, pause / 1e3);
-      return new Results(screen.conclude(proof, claim), pause, proof.checks());
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LOOPBACK;
+  }
+
+  @Override
+  protected List<String> hostNames() {
+    return FiveHosts.NAMES;
+  }
+
+  @Override
+  @SuppressWarnings("UnnecessaryMethodReference") // the database would start clients of its own
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
+    HostAndPort server = new HostAndPort("127.0.0.1", FreePorts.next());
+    HostAndPort network = hosts.startSwitch("--publish=%s:%d".formatted(server, Database.PORT));
+    screen.line(hosts.startAll().up("a", machine(network)));
+    Database database = Database.on(hosts, () -> server);
+    client = database.load(server, 1);
+    return database::audit;
+  }
+
+  @Override
+  protected Faults faults() {
+    return new Faults(round -> round <= 2 * times && client.broken().isEmpty(), this::strike);
+  }
+
+  private String strike(int round) throws IOException, InterruptedException {
+    if (round == times + 1) {
+      screen.line(hosts.up("a", List.of(Database.NAME, "--backups=2")));
     }
+    FiveHosts five = new FiveHosts(hosts, random);
+    String fault = round <= times ? five.drainAndLoseOne() : five.loseTwo();
+    client.awaitCommits();
+    return fault;
+  }
+
+  @Override
+  protected String claim(Proof proof) throws IOException {
+    proof.checkNo(client.broken(), "the connection stayed", 2 * times + " rounds");
+    double pause = client.answers().delays(0, Long.MAX_VALUE).pauseMillis();
+    figures.put("pauseMillis", pause);
+    return text("%d drains and %<d double failures; longest pause %.1f s.", times, pause / 1e3);
   }
 
   private List<String> machine(HostAndPort network) {

@@ -12,10 +12,13 @@ import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
-import vmft.core.Program;
 import vmft.core.VmftException;
 import vmft.demo.linux.LinuxBoot;
-import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
+import vmft.demo.scenario.Preset;
+import vmft.demo.scenario.Proof;
+import vmft.setup.GuestFolder;
 
 /** {@code vmft soak blackout}: two durable machines whose hosts all lose power, again and again. */
 @Command(
@@ -28,15 +31,12 @@ import vmft.demo.scenario.Demo;
     },
     footer = {
       "",
-      "A power cut loses and tears what was not synced. Run it as root, in a lab:",
-      "  ${vmft} image " + SoakBlackoutCommand.BUILD,
-      "  tools/lab up --fast ${vmft} soak blackout"
+      "A power cut loses and tears what was not synced. Run it as root; it starts a lab."
     })
-public final class SoakBlackoutCommand extends Demo {
+public final class SoakBlackoutCommand extends Preset {
   private static final String GUEST = "linux-blackout";
-  static final String BUILD =
+  private static final String BUILD =
       "linux --name " + GUEST + " --package postgresql --package redis-server";
-  private static final int MEMORY_MIB = 640;
 
   @Option(
       names = "--times",
@@ -84,14 +84,7 @@ public final class SoakBlackoutCommand extends Demo {
   private Path launcher;
 
   private Path guest;
-
-  /**
-   * The outcome, also printed by {@code --json}.
-   *
-   * @param tornLogs files that have lost something that was written
-   */
-  private record Results(boolean verdict, PowerCuts.Totals powerCuts, int tornLogs)
-      implements Result {}
+  private PowerCuts cuts;
 
   @Override
   protected void checkOptions() {
@@ -102,31 +95,40 @@ public final class SoakBlackoutCommand extends Demo {
       throw VmftException.badInput(
           "--launcher: expected a file such as ../old/vmft, found %s", launcher);
     }
-    Lab.require(Program.named("--fast ./vmft soak blackout"));
     guest = LinuxBoot.guest(BUILD, GUEST);
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LAB_WITH_BRIDGES;
+  }
+
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
     List<String> environment = environment();
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_BRIDGES)) {
-      UnaryOperator<List<String>> release =
-          launcher == null ? HostGroup.withJava() : HostGroup.withLauncher(launcher);
-      hosts.use(arguments -> Programs.concat(environment, release.apply(arguments)));
-      hosts.startAll(hostOptions.stream().map(it -> "--" + it).toArray(String[]::new));
-      String memory = "--memory=" + (MEMORY_MIB + fillMiB + fillMiB / 8);
-      List<String> up = Database.machine(guest, "--durable", "--volume=/data:512M", memory);
-      screen.line(hosts.up("a", Programs.concat(up, Lab.ON_BRIDGE)));
-      try (WaitingClients clients = new WaitingClients(hosts, fillMiB)) {
-        PowerCuts power = new PowerCuts(clients, new Moments(hosts, true, stretch, random));
-        if (withoutSync) {
-          power.logs().hideLosses();
-        }
-        PowerCuts.Totals cuts = power.run(times, inTurn, screen);
-        screen.line("Torn log files: " + power.logs().torn());
-        return new Results(cuts.proved(), cuts, power.logs().torn());
-      }
+    UnaryOperator<List<String>> release =
+        launcher == null ? HostGroup.withJava() : HostGroup.withLauncher(launcher);
+    hosts.use(arguments -> Programs.concat(environment, release.apply(arguments)));
+    hosts.startAll(hostOptions.stream().map(it -> "--" + it).toArray(String[]::new));
+    String memory = "--memory=" + (GuestFolder.read(guest).memoryMiB() + fillMiB + fillMiB / 8);
+    List<String> up = Database.machine(guest, "--durable", "--volume=/data:512M", memory);
+    screen.line(hosts.up("a", Programs.concat(up, Lab.ON_BRIDGE)));
+    WaitingClients clients = keep(new WaitingClients(hosts, fillMiB));
+    cuts = new PowerCuts(clients, new Moments(hosts, true, stretch, random), screen);
+    if (withoutSync) {
+      cuts.logs().hideLosses();
     }
+    return clients;
+  }
+
+  @Override
+  protected Faults faults() {
+    return inTurn ? cuts.inTurn(times) : cuts.atRandom(times);
+  }
+
+  @Override
+  protected String claim(Proof proof) throws IOException, InterruptedException {
+    return cuts.claim(proof, figures);
   }
 
   /** The words that precede each command of a host. */

@@ -13,6 +13,10 @@ import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
 import vmft.core.VmftException;
 import vmft.demo.scenario.ArchitectureOption;
+import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
+import vmft.demo.scenario.Preset;
+import vmft.demo.scenario.Proof;
 import vmft.soak.connections.Servers;
 import vmft.soak.connections.Suite;
 import vmft.soak.connections.Target;
@@ -28,7 +32,7 @@ import vmft.soak.connections.Target;
       "It starts a lab, unless it runs in one.",
       ""
     })
-public final class SoakConnectionsCommand extends LabSoak {
+public final class SoakConnectionsCommand extends Preset {
   @Option(
       names = "--quick",
       description = "Check three machines instead of nine, with short silences and one takeover.")
@@ -78,17 +82,11 @@ public final class SoakConnectionsCommand extends LabSoak {
       description = "Takeovers for each length; 0 for none (default ${DEFAULT-VALUE}).")
   private int times;
 
-  @Option(
-      names = "--release",
-      paramLabel = "COMMIT",
-      description =
-          "Check an earlier release of this clone's history. 1.0.0 needs --way published,bridge.")
-  private String release;
-
   @Mixin private ArchitectureOption architecture;
 
   private Suite.Plan plan;
   private Servers servers;
+  private Suite suite;
 
   @Override
   protected void checkOptions() {
@@ -100,9 +98,7 @@ public final class SoakConnectionsCommand extends LabSoak {
     Ranges.require("--silence", silentSeconds, 1, 86_400);
     List<Integer> takeovers =
         Collections.nCopies(times, lengths).stream().flatMap(List::stream).toList();
-    plan =
-        new Suite.Plan(
-            machines(), only, Duration.ofSeconds(silentSeconds), takeovers, quick, release != null);
+    plan = new Suite.Plan(machines(), only, Duration.ofSeconds(silentSeconds), takeovers, quick);
     if (!plan.hasRules()) {
       throw VmftException.badInput(
           "--only: no rule contains '%s'; a run with --quick lists the rules", only);
@@ -120,16 +116,29 @@ public final class SoakConnectionsCommand extends LabSoak {
 
   @Override
   protected void buildGuests() throws IOException, InterruptedException {
-    servers =
-        new Servers(
-            release == null ? launcher() : ForegroundMachine.release(release), architecture);
+    servers = new Servers(HostGroup.withLauncher(HOME.resolve("vmft")), architecture);
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB)) {
-      hosts.use(release == null ? withOwnCache() : ForegroundMachine.release(release));
-      return new Suite(plan, hosts, seed, screen).run(servers);
-    }
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LAB;
+  }
+
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
+    hosts.use(withOwnCache());
+    suite = keep(new Suite(plan, hosts, seed, screen));
+    suite.start(servers);
+    return suite;
+  }
+
+  @Override
+  protected Faults faults() {
+    return suite.faults();
+  }
+
+  @Override
+  protected String claim(Proof proof) {
+    return suite.claim(figures);
   }
 }

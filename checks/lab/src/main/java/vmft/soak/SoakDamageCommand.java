@@ -14,18 +14,16 @@ import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
 import vmft.cluster.FilesOfHost;
 import vmft.cluster.HostGroup;
-import vmft.cluster.Lab;
 import vmft.cluster.Programs;
-import vmft.core.Program;
-import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
+import vmft.demo.scenario.Preset;
 import vmft.demo.scenario.Proof;
 import vmft.host.commands.Checkup;
 import vmft.host.records.Finding;
 import vmft.host.records.MachineRecord;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
-import vmft.picture.PictureData.Check;
 import vmft.volume.Layout;
 
 /** {@code vmft soak damage}: PostgreSQL under pgbench, on disks that flip bits. */
@@ -36,8 +34,8 @@ import vmft.volume.Layout;
           + " drains. No transaction may fail, and a scrub must make the copies equal.",
       ""
     },
-    footer = {"", "Run it as root, in a lab:", "  tools/lab up --fast ${vmft} soak damage"})
-public final class SoakDamageCommand extends Demo implements FaultLoop.Clients {
+    footer = {"", "It starts a lab."})
+public final class SoakDamageCommand extends Preset implements FaultLoop.Clients {
   private static final int BLOCKS_IN_ROUND = 25;
 
   @Option(
@@ -53,31 +51,39 @@ public final class SoakDamageCommand extends Demo implements FaultLoop.Clients {
   private final List<Pgbench> clients = new ArrayList<>();
   private Path guest;
 
-  private HostGroup hosts;
   private Database database;
-
-  private record Results(boolean verdict, int blocks, List<Check> checks) implements Result {}
 
   @Override
   protected void checkOptions() {
     Ranges.require("--blocks", blocks, 1, 5000);
-    Lab.require(Program.named("--fast ./vmft soak damage"));
     guest = Database.requireGuest();
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    try (HostGroup group = new HostGroup(folder, HostGroup.Site.LAB)) {
-      hosts = group.startAll();
-      screen.line(hosts.up("a", Database.machine(guest, Database.VOLUME, Database.PUBLISH)));
-      database = Database.on(hosts, () -> new HostAndPort("a", Database.PORT));
-      for (String host : HostGroup.NAMES) {
-        clients.add(database.load(new HostAndPort(host, Database.PORT), 1));
-      }
-      Proof proof = FaultLoop.run(round -> damaged.size() < blocks, this, this::strike, screen);
-      String claim = "%d damaged blocks did no harm.".formatted(damaged.size());
-      return new Results(screen.conclude(proof, claim), damaged.size(), proof.checks());
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LAB;
+  }
+
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
+    screen.line(
+        hosts.startAll().up("a", Database.machine(guest, Database.VOLUME, Database.PUBLISH)));
+    database = Database.on(hosts, () -> new HostAndPort("a", Database.PORT));
+    for (String host : HostGroup.NAMES) {
+      clients.add(database.load(new HostAndPort(host, Database.PORT), 1));
     }
+    return this;
+  }
+
+  @Override
+  protected Faults faults() {
+    return new Faults(_ -> damaged.size() < blocks, this::strike);
+  }
+
+  @Override
+  protected String claim(Proof proof) {
+    figures.put("blocks", damaged.size());
+    return "%d damaged blocks did no harm.".formatted(damaged.size());
   }
 
   private String strike(int round) throws IOException, InterruptedException {

@@ -21,6 +21,7 @@ import vmft.demo.bank.DiskFailover;
 import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
 import vmft.demo.scenario.Incident;
 import vmft.demo.scenario.Proof;
 
@@ -132,9 +133,8 @@ public final class SoakDiskCommand extends Demo {
       bank = started;
 
       FaultLoop.run(
-          round -> round == 1 || (round <= kills && last.passed()),
-          proof -> {},
-          this::play,
+          _ -> {},
+          new Faults(round -> round == 1 || (round <= kills && last.passed()), this::play),
           screen);
       Totals totals =
           new Totals(

@@ -17,6 +17,9 @@ import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
+import vmft.demo.scenario.Preset;
 import vmft.demo.scenario.Proof;
 
 /** {@code vmft soak examples}: the commands of examples/README.md, word for word. */
@@ -28,7 +31,7 @@ import vmft.demo.scenario.Proof;
       "Run it as root, in a clone. It starts a lab, unless it runs in one.",
       ""
     })
-public final class SoakExamplesCommand extends LabSoak {
+public final class SoakExamplesCommand extends Preset {
   /** The example whose service confirms a message before it saves it. */
   private static final String WITHOUT_SYNC = "mosquitto";
 
@@ -45,7 +48,7 @@ public final class SoakExamplesCommand extends LabSoak {
   private final Map<String, List<String>> preparations = new LinkedHashMap<>();
 
   private final List<String> notes = new ArrayList<>();
-  private final Proof proof = new Proof();
+  private final Proof audits = new Proof();
   private Path client;
 
   @Override
@@ -89,46 +92,53 @@ public final class SoakExamplesCommand extends LabSoak {
       }
       List<String> up = commands.get(name);
       installPackages(
-          Programs.concat(
-              List.of("--arch=amd64"),
-              IntStream.range(1, up.size())
-                  .filter(at -> up.get(at - 1).equals("--package"))
-                  .mapToObj(at -> "--package=" + up.get(at))
-                  .toList()));
+          IntStream.range(1, up.size())
+              .filter(at -> up.get(at - 1).equals("--package"))
+              .mapToObj(at -> "--package=" + up.get(at))
+              .toList());
     }
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    client = folder.resolve("example-client.sh");
-    Files.writeString(client, Programs.source(getClass(), "example-client.sh"));
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_DISKS)) {
-      hosts.use(withOwnCache());
-      hosts.startAll();
-      for (String name : names) {
-        screen.line(
-            Programs.output(hosts.command("a", commands.get(name)).directory(HOME.toFile())));
-      }
-      takeover(hosts);
-      stop(hosts);
-      blackout(hosts);
-    }
-    return conclude(proof, "the notes of " + String.join(", ", names) + " have survived");
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LAB_WITH_DISKS;
   }
 
-  private void takeover(HostGroup hosts) throws IOException, InterruptedException {
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
+    client = folder.resolve("example-client.sh");
+    Files.writeString(client, Programs.source(getClass(), "example-client.sh"));
+    hosts.use(withOwnCache());
+    hosts.startAll();
+    for (String name : names) {
+      screen.line(Programs.output(hosts.command("a", commands.get(name)).directory(HOME.toFile())));
+    }
+    return proof -> audits.checks().forEach(proof::add);
+  }
+
+  @Override
+  protected Faults faults() {
+    return Faults.inTurn(this::takeover, this::stop, this::blackout);
+  }
+
+  @Override
+  protected String claim(Proof proof) {
+    return "the notes of " + String.join(", ", names) + " have survived";
+  }
+
+  private void takeover() throws IOException, InterruptedException {
     store("takeover");
     boolean allOnA =
         hosts.awaitProtectionOfAll().stream()
             .allMatch(it -> it.machine().holder().host().equals("a"));
-    proof.check(allOnA, "the host that loses power runs every primary", "a");
+    audits.check(allOnA, "the host that loses power runs every primary", "a");
     hosts.cutPower("a");
     audit("takeover");
     hosts.boot("a");
     hosts.process("a", "host").awaitReady(HostGroup.PATIENCE);
   }
 
-  private void stop(HostGroup hosts) throws IOException, InterruptedException {
+  private void stop() throws IOException, InterruptedException {
     store("stop");
     hosts.awaitProtection();
     for (String name : names) {
@@ -138,7 +148,7 @@ public final class SoakExamplesCommand extends LabSoak {
     audit("stop");
   }
 
-  private void blackout(HostGroup hosts) throws IOException, InterruptedException {
+  private void blackout() throws IOException, InterruptedException {
     hosts.awaitProtection();
     store("blackout");
     hosts.cutPower();
@@ -161,7 +171,7 @@ public final class SoakExamplesCommand extends LabSoak {
       List<String> promised = notes.subList(0, notes.size() - (mayLoseLast ? 1 : 0));
       List<String> found = notes.stream().filter(ask(name, "", notes.get(0))::contains).toList();
       screen.progress("%s answers %.0f s after the %s", name, secondsSince(start), event);
-      proof.check(
+      audits.check(
           found.containsAll(promised),
           "%s has its notes after the %s".formatted(name, event),
           String.join(", ", found));

@@ -11,12 +11,11 @@ import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
-import vmft.core.Program;
 import vmft.core.VmftException;
-import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
+import vmft.demo.scenario.Preset;
 import vmft.demo.scenario.Proof;
-import vmft.picture.PictureData.Check;
 import vmft.protocol.ProtocolSettings;
 
 /** {@code vmft soak hosts}: PostgreSQL under pgbench, on hosts that keep failing. */
@@ -28,12 +27,8 @@ import vmft.protocol.ProtocolSettings;
           + " lost.",
       ""
     },
-    footer = {
-      "",
-      "A power cut loses what was not synced. Run it as root, in a lab:",
-      "  tools/lab up --fast ${vmft} soak hosts"
-    })
-public final class SoakHostsCommand extends Demo {
+    footer = {"", "A power cut loses what was not synced. Run it as root; it starts a lab."})
+public final class SoakHostsCommand extends Preset {
   @Option(
       names = "--times",
       paramLabel = "N",
@@ -65,10 +60,10 @@ public final class SoakHostsCommand extends Demo {
 
   private Path guest;
 
-  /** The outcome, also printed by {@code --json}. One of faults and power cuts is null. */
-  private record Results(
-      boolean verdict, HostOutages.Totals faults, PowerCuts.Totals powerCuts, List<Check> checks)
-      implements Result {}
+  /** The faults of the run: one of the two is null. */
+  private HostOutages outages;
+
+  private PowerCuts cuts;
 
   @Override
   protected void checkOptions() {
@@ -85,34 +80,42 @@ public final class SoakHostsCommand extends Demo {
     if (disks && all) {
       throw VmftException.badInput("--disks and --all are different faults; choose one");
     }
-    Lab.require(Program.named("--fast ./vmft soak hosts"));
     guest = bank ? Path.of("bank") : Database.requireGuest();
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
+  protected HostGroup.Site site() {
+    return bridge ? HostGroup.Site.LAB_WITH_BRIDGES : HostGroup.Site.LAB_WITH_DISKS;
+  }
+
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
     List<String> addresses = bridge ? List.of(Lab.GUEST_ADDRESS) : HostGroup.NAMES;
     Supplier<HostAndPort> any =
         () ->
             new HostAndPort(
                 addresses.get(random.nextInt(addresses.size())), bank ? Bank.PORT : Database.PORT);
-    try (HostGroup hosts =
-        new HostGroup(
-            folder, bridge ? HostGroup.Site.LAB_WITH_BRIDGES : HostGroup.Site.LAB_WITH_DISKS)) {
-      hosts.startAll(
-          maxSilence == null ? new String[0] : new String[] {"--max-silence=" + maxSilence});
-      screen.line(hosts.up("a", machine()));
-      if (!all) {
-        List<HostFault> faults = disks ? HostFault.SICK_DISKS : HostFault.OUTAGES;
-        return failEach(
-            new HostOutages(hosts, Database.on(hosts, any), addresses, faults, times, random));
-      }
+    hosts.startAll(
+        maxSilence == null ? new String[0] : new String[] {"--max-silence=" + maxSilence});
+    screen.line(hosts.up("a", machine()));
+    if (all) {
       GuestService service = bank ? new Bank(any) : Database.on(hosts, any);
-      PowerCuts.Totals cuts =
-          new PowerCuts(service, new Moments(hosts, false, 1, random)).run(times, false, screen);
-      hosts.awaitProtection();
-      return new Results(cuts.proved(), null, cuts, cuts.lastAudit());
+      cuts = new PowerCuts(service, new Moments(hosts, false, 1, random), screen);
+      return service;
     }
+    List<HostFault> faults = disks ? HostFault.SICK_DISKS : HostFault.OUTAGES;
+    outages = new HostOutages(hosts, Database.on(hosts, any), addresses, faults, times, random);
+    return outages;
+  }
+
+  @Override
+  protected Faults faults() {
+    return all ? cuts.atRandom(times) : outages.faults();
+  }
+
+  @Override
+  protected String claim(Proof proof) throws IOException, InterruptedException {
+    return all ? cuts.claim(proof, figures) : outages.claim(screen, figures);
   }
 
   private List<String> machine() {
@@ -124,21 +127,5 @@ public final class SoakHostsCommand extends Demo {
     return Programs.concat(
         List.of(guest.toString(), "--name=" + Database.NAME, volume),
         bridge ? Lab.ON_BRIDGE : List.of(publish));
-  }
-
-  private Results failEach(HostOutages outages) throws IOException, InterruptedException {
-    Proof proof = FaultLoop.run(outages::has, outages, outages, screen);
-    HostOutages.Totals faults = outages.totals();
-    screen.heading("Pause, and slowest transaction");
-    double longest = 0;
-    for (HostOutages.Round round : faults.rounds()) {
-      double pause = round.pauseMillis() / 1e3;
-      screen.progress(
-          "%-7s %-10s %5.2f s %5.2f s",
-          round.role(), round.fault(), pause, round.waitMillis() / 1e3);
-      longest = Math.max(longest, pause);
-    }
-    String claim = text("%d faults; longest pause %.2f s.", faults.rounds().size(), longest);
-    return new Results(screen.conclude(proof, claim), faults, null, proof.checks());
   }
 }

@@ -12,10 +12,10 @@ import vmft.bench.Proc.Cost;
 import vmft.channel.HostAndPort;
 import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
-import vmft.cluster.Lab;
-import vmft.core.Program;
 import vmft.demo.kv.KvClient;
-import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
+import vmft.demo.scenario.Preset;
 import vmft.demo.scenario.Proof;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
@@ -28,8 +28,8 @@ import vmft.host.records.MachineRecord;
           + " CPU time for each machine, and the time until all answer and have a backup again.",
       ""
     },
-    footer = {"", "Run it as root, in a lab:", "  tools/lab up --fast ${vmft} soak machines"})
-public final class SoakMachinesCommand extends Demo {
+    footer = {"", "Run it as root; it starts a lab."})
+public final class SoakMachinesCommand extends Preset {
 
   private static final int FIRST_PORT = 9000;
   private static final int IDLE_SECONDS = 15;
@@ -59,24 +59,13 @@ public final class SoakMachinesCommand extends Demo {
           "Leave the machines idle for so long first. None may change a replica meanwhile (default ${DEFAULT-VALUE}).")
   private int minutes;
 
-  /**
-   * The outcome, also printed by {@code --json}.
-   *
-   * @param disturbed the machines that have changed a replica while they were idle
-   * @param each what an idle machine costs all hosts, with its share of {@code vmft host}
-   * @param secondsToAnswer from the power cut until all have answered
-   * @param secondsToBackups from the power cut until all have a backup on the remaining hosts
-   * @param secondsToProtection from the return of the host, with its vote, until all are PROTECTED
-   */
-  private record Results(
-      boolean verdict,
-      int machines,
-      long disturbed,
-      Cost each,
-      double secondsToAnswer,
-      double secondsToBackups,
-      double secondsToProtection)
-      implements Result {}
+  /** The number in each machine, and whether all have always had it. */
+  private long sum;
+
+  private boolean kept = true;
+
+  /** The machines that have changed a replica while they were idle. */
+  private long disturbed;
 
   @Override
   protected void checkOptions() {
@@ -85,66 +74,82 @@ public final class SoakMachinesCommand extends Demo {
     if (hostSilence != null) {
       Ranges.require("--host-silence", hostSilence, 100, 60_000);
     }
-    Lab.require(Program.named("--fast ./vmft soak machines"));
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_DISKS)) {
-      hosts.startAll(
-          hostSilence == null ? new String[0] : new String[] {"--silence-limit=" + hostSilence});
-      for (int number = 0; number < count; number++) {
-        String publish = "--publish=%d:7000/udp".formatted(FIRST_PORT + number);
-        String host = HostGroup.NAMES.get(number % HostGroup.NAMES.size());
-        screen.line(hosts.up(host, List.of("kv-quiet", "--name=kv" + number, publish)));
-      }
-      hosts.awaitProtection();
-      boolean kept = countUpTo(1);
-      Map<String, Long> terms = terms(hosts);
-      screen.progress("all are PROTECTED, and stay idle for %d minutes", minutes);
-      TimeUnit.MINUTES.sleep(minutes);
-      Cost each = measureIdle();
-      long disturbed =
-          terms(hosts).entrySet().stream().filter(it -> !terms.entrySet().contains(it)).count();
-      screen.progress("%d machines have changed a replica without a fault", disturbed);
-      screen.progress(
-          "each machine: %.0f MiB, and %.1f %% of a core while it is idle",
-          each.mebibytes(), each.percentOfCore());
-
-      hosts.awaitProtection();
-      long struck = System.nanoTime();
-      hosts.cutPower(VICTIM);
-      kept &= countUpTo(2);
-      double toAnswer = report(struck, VICTIM + " has lost power; all machines have answered");
-      hosts.awaitFleet("not all machines got a backup", SoakMachinesCommand::allHaveLeftTheVictim);
-      double toBackups = report(struck, "all have a backup again");
-
-      long back = System.nanoTime();
-      hosts.boot(VICTIM);
-      hosts.awaitProtection();
-      double toProtection = report(back, VICTIM + " is back; all are PROTECTED");
-      kept &= countUpTo(3);
-      Proof proof = new Proof();
-      proof.check(kept, "every machine has kept its memory", "three sums each");
-      proof.check(disturbed == 0, "no replica changed without a fault", disturbed + " did");
-      boolean verdict =
-          screen.conclude(
-              proof,
-              "%d machines have kept their memory, and had no false takeover.".formatted(count));
-      return new Results(verdict, count, disturbed, each, toAnswer, toBackups, toProtection);
-    }
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LAB_WITH_DISKS;
   }
 
-  private static Map<String, Long> terms(HostGroup hosts) throws InterruptedException {
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
+    hosts.startAll(
+        hostSilence == null ? new String[0] : new String[] {"--silence-limit=" + hostSilence});
+    for (int number = 0; number < count; number++) {
+      String publish = "--publish=%d:7000/udp".formatted(FIRST_PORT + number);
+      String host = HostGroup.NAMES.get(number % HostGroup.NAMES.size());
+      screen.line(hosts.up(host, List.of("kv-quiet", "--name=kv" + number, publish)));
+    }
+    hosts.awaitProtection();
+    countUp();
+    return this::audit;
+  }
+
+  @Override
+  protected Faults faults() {
+    return Faults.inTurn(this::idle, this::cutPower, this::restorePower);
+  }
+
+  private void idle() throws InterruptedException {
+    Map<String, Long> terms = terms();
+    screen.progress("all are PROTECTED, and stay idle for %d minutes", minutes);
+    TimeUnit.MINUTES.sleep(minutes);
+    Cost each = measureIdle();
+    disturbed = terms().entrySet().stream().filter(it -> !terms.entrySet().contains(it)).count();
+    figures.putAll(Map.of("machines", count, "disturbed", disturbed, "each", each));
+    screen.progress(
+        "each machine: %.0f MiB, and %.1f %% of a core while it is idle",
+        each.mebibytes(), each.percentOfCore());
+  }
+
+  private void cutPower() throws IOException, InterruptedException {
+    hosts.awaitProtection();
+    long struck = System.nanoTime();
+    hosts.cutPower(VICTIM);
+    countUp();
+    report("secondsToAnswer", struck, VICTIM + " has lost power; all machines have answered");
+    hosts.awaitFleet("not all machines got a backup", SoakMachinesCommand::allHaveLeftTheVictim);
+    report("secondsToBackups", struck, "all have a backup again");
+  }
+
+  private void restorePower() throws IOException, InterruptedException {
+    long back = System.nanoTime();
+    hosts.boot(VICTIM);
+    hosts.awaitProtection();
+    report("secondsToProtection", back, VICTIM + " is back; all are PROTECTED");
+  }
+
+  private void audit(Proof proof) throws IOException, InterruptedException {
+    countUp();
+    proof.check(kept, "every machine has kept its memory", "three sums each");
+    proof.check(disturbed == 0, "no replica changed without a fault", disturbed + " did");
+  }
+
+  @Override
+  protected String claim(Proof proof) {
+    return "%d machines have kept their memory, and had no false takeover.".formatted(count);
+  }
+
+  private Map<String, Long> terms() throws InterruptedException {
     return hosts.fleet().machines().values().stream()
         .collect(Collectors.toMap(MachineRecord::name, MachineRecord::term));
   }
 
-  /** Prints and returns the seconds since a moment. */
-  private double report(long nanoTime, String event) {
+  /** Prints the seconds since a moment, and keeps them as a figure. */
+  private void report(String figure, long nanoTime, String event) {
     double seconds = secondsSince(nanoTime);
     screen.progress("%s after %.1f s", event, seconds);
-    return seconds;
+    figures.put(figure, seconds);
   }
 
   private static boolean allHaveLeftTheVictim(Fleet fleet) {
@@ -154,14 +159,13 @@ public final class SoakMachinesCommand extends Demo {
                 && it.backup().filter(backup -> !backup.host().equals(VICTIM)).isPresent());
   }
 
-  /** Adds one to a number in each machine, and tells whether all then have this value. */
-  private boolean countUpTo(long value) throws IOException, InterruptedException {
-    boolean kept = true;
+  /** Adds one to a number in each machine. */
+  private void countUp() throws IOException, InterruptedException {
+    sum++;
     for (int port = FIRST_PORT; port < FIRST_PORT + count; port++) {
       HostAndPort machine = new HostAndPort(CLIENTS, port);
-      kept &= KvClient.addOne(machine, KvClient.PUBLISHED_RETRY_AFTER, value) == value;
+      kept &= KvClient.addOne(machine, KvClient.PUBLISHED_RETRY_AFTER, sum) == sum;
     }
-    return kept;
   }
 
   /**

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -12,13 +13,12 @@ import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.control.ControlSocket;
-import vmft.core.Program;
 import vmft.demo.kv.KvWorkload;
-import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
+import vmft.demo.scenario.Preset;
 import vmft.demo.scenario.Proof;
 import vmft.host.commands.Checkup;
-import vmft.picture.PictureData.Check;
 
 /** {@code vmft soak network}: one fault after the other between the hosts of tools/lab. */
 @Command(
@@ -32,9 +32,9 @@ import vmft.picture.PictureData.Check;
       "",
       "Prints one line for each fault. At the end all answers are checked, as in ${vmft} demo.",
       "",
-      "Example: tools/lab up ${vmft} soak network --minutes 60"
+      "It starts a lab."
     })
-public final class SoakNetworkCommand extends Demo {
+public final class SoakNetworkCommand extends Preset {
   private static final int CLIENTS = 4;
 
   /** Answers that show that a machine works again. */
@@ -53,7 +53,6 @@ public final class SoakNetworkCommand extends Demo {
       description = "Minutes of faults, 1 to " + MAX_MINUTES + " (default ${DEFAULT-VALUE}).")
   private int minutes;
 
-  private HostGroup hosts;
   private KvWorkload clients;
 
   /** The term of the last protected pair. Each loss of a replica raises it. */
@@ -64,40 +63,44 @@ public final class SoakNetworkCommand extends Demo {
   private int withoutCause;
   private int twoLive;
 
-  private record Results(
-      boolean verdict, int faults, int takeovers, int withoutCause, int answers, List<Check> checks)
-      implements Result {}
-
   @Override
   protected void checkOptions() {
     Ranges.require("--minutes", minutes, 1, MAX_MINUTES);
-    Lab.require(Program.named("./vmft soak network"));
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    try (HostGroup started = new HostGroup(folder, HostGroup.Site.LAB)) {
-      hosts = started;
-      HostAndPort network = hosts.startSwitch();
-      screen.line(hosts.startAll().up("a", List.of("kv", "--switch=" + network)));
-      term = hosts.awaitProtection().machine().term();
-      try (KvWorkload attached = KvWorkload.attach(network, hosts.tls(), CLIENTS, seed)) {
-        clients = attached.patient(HostGroup.PATIENCE);
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LAB;
+  }
 
-        clients.start();
-        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
-        Proof proof =
-            FaultLoop.run(round -> System.nanoTime() < end, this::audit, this::strike, screen);
-        screen.conclude(proof, "whatever happened to the network, clients lost nothing.");
-        return new Results(
-            proof.passed(),
-            faults,
-            takeovers,
-            withoutCause,
-            clients.answers().count(),
-            proof.checks());
-      }
-    }
+  /** Links that can be delayed, and cut in one direction. */
+  @Override
+  protected List<String> labOptions() {
+    return List.of();
+  }
+
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
+    HostAndPort network = hosts.startSwitch();
+    screen.line(hosts.startAll().up("a", List.of("kv", "--switch=" + network)));
+    term = hosts.awaitProtection().machine().term();
+    clients =
+        keep(KvWorkload.attach(network, hosts.tls(), CLIENTS, seed)).patient(HostGroup.PATIENCE);
+    clients.start();
+    return this::audit;
+  }
+
+  @Override
+  protected Faults faults() {
+    long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
+    return new Faults(_ -> System.nanoTime() < end, this::strike);
+  }
+
+  @Override
+  protected String claim(Proof proof) {
+    figures.putAll(Map.of("faults", faults, "takeovers", takeovers, "withoutCause", withoutCause));
+    figures.put("answers", clients.answers().count());
+    return "whatever happened to the network, clients lost nothing.";
   }
 
   private String strike(int round) throws IOException, InterruptedException {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
@@ -16,9 +17,11 @@ import vmft.cluster.DiskServer;
 import vmft.cluster.HostGroup;
 import vmft.demo.linux.LinuxBoot;
 import vmft.demo.scenario.AnswerTimes;
-import vmft.demo.scenario.Demo;
 import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
+import vmft.demo.scenario.Preset;
 import vmft.demo.scenario.Proof;
+import vmft.setup.GuestFolder;
 
 /** {@code vmft soak power}: all hosts fail at once, again and again. */
 @Command(
@@ -34,7 +37,7 @@ import vmft.demo.scenario.Proof;
       "Two hosts run 'vmft up', and a third one the machine's network and disk. Stops at the first"
           + " error."
     })
-public final class SoakPowerCommand extends Demo {
+public final class SoakPowerCommand extends Preset {
   private static final int MAX_WORK_MILLIS = 4000;
 
   private static final int CONNECTIONS = 20;
@@ -53,20 +56,9 @@ public final class SoakPowerCommand extends Demo {
 
   @Option(
       names = "--upgrade",
-      paramLabel = "COMMIT",
-      arity = "0..1",
-      fallbackValue = "",
       description =
-          "Before each power cut, upgrade both hosts while clients work: from a COMMIT in this"
-              + " clone's history to this release and back, or without COMMIT to a later release"
-              + " that gives guests other results.")
-  private String upgrade;
-
-  @Option(
-      names = "--stay",
-      description =
-          "With --upgrade COMMIT: do not go back, because that release gives guests other results.")
-  private boolean stay;
+          "Before each power cut, upgrade both hosts while clients work, to a later release that gives guests other results.")
+  private boolean upgrades;
 
   @Option(
       names = "--fill",
@@ -80,10 +72,9 @@ public final class SoakPowerCommand extends Demo {
   private ForegroundMachine machine;
   private GuestService.Measured service;
   private int cuts;
-  private double slowest;
 
-  /** How long the machine did not answer after the power came back, in seconds. */
-  private record Totals(boolean verdict, int powerCuts, double slowestRestart) implements Result {}
+  /** The longest time without an answer after the power came back, in seconds. */
+  private double slowest;
 
   @Override
   protected void checkOptions() {
@@ -93,30 +84,33 @@ public final class SoakPowerCommand extends Demo {
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK_APART)) {
-      if (upgrade != null && !upgrade.isEmpty()) {
-        hosts.use(ForegroundMachine.release(upgrade));
-      }
-      machine = new ForegroundMachine(hosts, guest, host -> List.of());
-      create(hosts);
-      Proof proof = FaultLoop.run(round -> round <= times, service, this::cutPower, screen);
-      String claim =
-          "the machine came back by itself after every power cut, with all that it had kept.";
-      return new Totals(screen.conclude(proof, claim), cuts, slowest);
-    }
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LOOPBACK;
   }
 
-  private void create(HostGroup hosts) throws IOException, InterruptedException {
+  @Override
+  protected Faults faults() {
+    return Faults.times(times, this::cutPower);
+  }
+
+  @Override
+  protected String claim(Proof proof) {
+    figures.putAll(Map.of("powerCuts", cuts, "slowestRestart", slowest));
+    return "the machine came back by itself after every power cut, with all that it had kept.";
+  }
+
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
+    machine = new ForegroundMachine(hosts, guest);
     Path disk = DiskServer.createImage(hosts.folder().resolve("disk.img"), database ? 256 : 16);
     HostAndPort server = Cluster.freePort();
     hosts.configure(
         ForegroundMachine.THIRD, List.of("--disk=data=" + disk, "--disk-port=" + server.port()));
-    boot(hosts);
+    boot();
     List<String> options =
         new ArrayList<>(List.of("--disk=nbd://" + server + "/data", "--switch=" + network));
     if (database) { // a file in memory may take half of it
-      options.add("--memory=" + (512 + 2 * fillMiB));
+      options.add("--memory=" + (GuestFolder.read(guest).memoryMiB() + 2 * fillMiB));
       options.add(LinuxBoot.append(guest, "vmft.volume=/data"));
     }
     machine.create(options);
@@ -124,9 +118,10 @@ public final class SoakPowerCommand extends Demo {
         database
             ? new Database(folder, machine::console, () -> published, CONNECTIONS)
             : new Bank(() -> published);
+    return service;
   }
 
-  private void boot(HostGroup hosts) throws IOException, InterruptedException {
+  private void boot() throws IOException, InterruptedException {
     hosts.bootAll();
     String publish = published + ":" + (database ? Database.PORT : Bank.PORT + "/udp");
     hosts.start(
@@ -137,24 +132,19 @@ public final class SoakPowerCommand extends Demo {
     if (service instanceof Database server && fillMiB > 0) {
       server.runInGuest("head -c %d /dev/urandom >/dev/shm/fill".formatted(fillMiB << 20));
     }
-    if (upgrade != null && upgrade.isEmpty()) {
-      upgrade(HostGroup.laterRelease(round), "a later release");
-    } else if (upgrade != null) {
-      upgrade(HostGroup.withJava(), "this release");
-      if (!stay) {
-        upgrade(ForegroundMachine.release(upgrade), upgrade);
-      }
+    if (upgrades) {
+      upgrade(HostGroup.laterRelease(round));
     }
     TimeUnit.MILLISECONDS.sleep(100 + random.nextInt(MAX_WORK_MILLIS));
     long live = machine.count(it -> it.state().isLive());
     if (live != 1) {
       throw new ClusterException("expected one live replica, found " + live);
     }
-    machine.hosts().cutPower();
+    hosts.cutPower();
     cuts = round;
     service.onPowerCut();
     long start = System.nanoTime();
-    boot(machine.hosts());
+    boot();
     for (String host : ForegroundMachine.REPLICAS) {
       machine.up(host, List.of());
     }
@@ -164,15 +154,15 @@ public final class SoakPowerCommand extends Demo {
   }
 
   /** Has clients of its own, so that their delays are those of this step. */
-  private void upgrade(UnaryOperator<List<String>> release, String name)
+  private void upgrade(UnaryOperator<List<String>> release)
       throws IOException, InterruptedException {
     service.finishWork();
     service.work();
     machine.upgrade(release);
     AnswerTimes.Delays delays = service.finishWork();
     screen.progress(
-        "     runs on %s; longest pause %.0f ms, no client waited longer than %.0f ms",
-        name, delays.pauseMillis(), delays.waitMillis());
+        "     runs on a later release; longest pause %.0f ms, no client waited longer than %.0f ms",
+        delays.pauseMillis(), delays.waitMillis());
     service.work();
   }
 }

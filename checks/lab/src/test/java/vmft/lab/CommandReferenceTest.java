@@ -74,7 +74,7 @@ class CommandReferenceTest {
   private String options(CommandSpec command) {
     Set<String> ofUp = up.optionsMap().keySet();
     long shared = command.optionsMap().keySet().stream().filter(ofUp::contains).count();
-    boolean isLikeUp = shared > ofUp.size() * 2 / 5;
+    boolean isLikeUp = shared > ofUp.size() * 3 / 8;
     String own =
         command.options().stream()
             .filter(it -> !it.hidden())
@@ -125,7 +125,7 @@ class CommandReferenceTest {
     return code(presentName(option) + (option.arity().max() > 0 ? " " + option.paramLabel() : ""));
   }
 
-  /** The first long name of the option. Further ones remain from earlier releases. */
+  /** The first long name of the option. */
   private static String presentName(OptionSpec option) {
     return Stream.of(option.names())
         .filter(it -> it.startsWith("--"))

@@ -18,7 +18,6 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -52,7 +51,6 @@ final class Credentials {
   private record Loaded(
       List<X509Certificate> chain, X509ExtendedKeyManager keys, X509ExtendedTrustManager trust) {}
 
-  /** Any file may be null; the certificate only together with the key. */
   Credentials(Path authorities, Path certificate, Path key)
       throws IOException, GeneralSecurityException {
     authoritiesFile = authorities;
@@ -71,20 +69,21 @@ final class Credentials {
   }
 
   private void load() throws IOException, GeneralSecurityException {
-    List<String> found = Arrays.asList(read(authoritiesFile), read(certificateFile), read(keyFile));
+    List<String> found = List.of(read(authoritiesFile), read(certificateFile), read(keyFile));
     if (found.equals(texts)) {
       return;
     }
     texts = found;
     List<X509Certificate> chain = certificates(found.get(1), certificateFile);
     KeyStore own = emptyStore();
-    if (!chain.isEmpty()) {
-      PrivateKey key = key(found.get(2), chain.get(0));
-      if (loaded != null) {
-        requirePair(key, chain.get(0));
-      }
-      own.setKeyEntry("own", key, NO_PASSWORD, chain.toArray(X509Certificate[]::new));
+    if (chain.isEmpty()) {
+      throw new CertificateException(certificateFile + " contains no certificate");
     }
+    PrivateKey key = key(found.get(2), chain.get(0));
+    if (loaded != null) {
+      requirePair(key, chain.get(0));
+    }
+    own.setKeyEntry("own", key, NO_PASSWORD, chain.toArray(X509Certificate[]::new));
     KeyStore trusted = emptyStore();
     for (X509Certificate authority : certificates(found.get(0), authoritiesFile)) {
       trusted.setCertificateEntry(Integer.toString(trusted.size()), authority);
@@ -101,7 +100,7 @@ final class Credentials {
   }
 
   private static String read(Path file) throws IOException {
-    return file == null ? null : Files.readString(file, ISO_8859_1);
+    return Files.readString(file, ISO_8859_1);
   }
 
   /**
@@ -116,9 +115,6 @@ final class Credentials {
 
   private static List<X509Certificate> certificates(String pem, Path file)
       throws CertificateException {
-    if (pem == null) {
-      return List.of();
-    }
     if (!pem.contains("-END CERTIFICATE-")) {
       throw new CertificateException(file + " contains no certificate");
     }

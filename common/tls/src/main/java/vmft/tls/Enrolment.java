@@ -130,12 +130,7 @@ public record Enrolment(Path certs, Host self, InstantSource clock) {
 
   private void requireSimilarClock(InetSocketAddress server, DataInputStream in)
       throws IOException {
-    Instant theirs;
-    try {
-      theirs = Instant.ofEpochSecond(Long.parseLong(in.readUTF()));
-    } catch (EOFException e) {
-      return; // an older release
-    }
+    Instant theirs = Instant.ofEpochSecond(Long.parseLong(in.readUTF()));
     if (Duration.between(theirs, now()).abs().compareTo(MAX_SKEW) > 0) {
       throw new IOException(
           "this computer's clock says %s, but that of %s says %s; set the wrong clock, and repeat the command"

@@ -34,8 +34,6 @@ import vmft.tls.Hosts.Host;
  * request:  secret | name | address
  * answer:   why not, or an empty text | list of hosts | authority's file in Base64 | seconds since 1970
  * </pre>
- *
- * <p>Releases up to 1.1.0 neither send nor read the time.
  */
 public final class InvitationServer implements AutoCloseable {
   static final String INVALID =

@@ -78,25 +78,9 @@ public final class TlsSettings {
     ALWAYS
   }
 
-  /**
-   * PEM files; see {@link #ofFiles} for those that may be null.
-   *
-   * @param folder null for separate files
-   * @param text where they are and what they should contain, for messages
-   */
-  private record Files(Path folder, Path authorities, Path certificate, Path key, String text) {
-    static Files in(Path folder) {
-      return new Files(
-          folder,
-          folder.resolve(AUTHORITIES),
-          folder.resolve(CERTIFICATE),
-          folder.resolve(KEY),
-          "in %s; expected PEM files %s, %s and %s (PKCS #8, no password)"
-              .formatted(folder, AUTHORITIES, CERTIFICATE, KEY));
-    }
-  }
+  /** The folder with the certificate; null without one. */
+  private final Path folder;
 
-  private final Files files;
   private final Use use;
   private final boolean observers;
   private final List<Path> searched;
@@ -109,18 +93,17 @@ public final class TlsSettings {
   private SslContext client;
 
   /**
-   * @param files null without certificates
    * @param observers whether servers admit them
    */
-  private TlsSettings(Files files, Use use, boolean observers) {
-    this(files, use, observers, List.of(), null);
+  private TlsSettings(Path folder, Use use, boolean observers) {
+    this(folder, use, observers, List.of(), null);
   }
 
   private TlsSettings(
-      Files files, Use use, boolean observers, List<Path> searched, Path hostsFolder) {
+      Path folder, Use use, boolean observers, List<Path> searched, Path hostsFolder) {
     this.hostsFolder = hostsFolder;
     this.searched = List.copyOf(searched);
-    this.files = files;
+    this.folder = folder;
     this.use = use;
     this.observers = observers;
   }
@@ -130,7 +113,7 @@ public final class TlsSettings {
    * connection needs them, and follows their renewal.
    */
   public static TlsSettings betweenHosts(Path folder) {
-    return new TlsSettings(Files.in(folder), Use.BETWEEN_HOSTS, false);
+    return new TlsSettings(folder, Use.BETWEEN_HOSTS, false);
   }
 
   /**
@@ -143,19 +126,7 @@ public final class TlsSettings {
 
   /** Uses the certificate in a folder for all connections, including those within this host. */
   public static TlsSettings everywhere(Path folder) {
-    return new TlsSettings(Files.in(folder), Use.ALWAYS, false);
-  }
-
-  /**
-   * Uses separate files for all connections of a server, or for those of a client that name TLS.
-   *
-   * @param authorities null for a server that admits clients without a certificate
-   * @param certificate null for a client that shows none; then the key is null too
-   */
-  public static TlsSettings ofFiles(boolean server, Path authorities, Path certificate, Path key) {
-    Use use = server ? Use.ALWAYS : Use.BETWEEN_HOSTS;
-    String text = "given; expected PEM files, and a key in PKCS #8 without a password";
-    return new TlsSettings(new Files(null, authorities, certificate, key, text), use, false);
+    return new TlsSettings(folder, Use.ALWAYS, false);
   }
 
   /**
@@ -164,12 +135,12 @@ public final class TlsSettings {
    * #isObserver}.
    */
   public TlsSettings admittingObservers() {
-    return new TlsSettings(files, use, true, searched, hostsFolder);
+    return new TlsSettings(folder, use, true, searched, hostsFolder);
   }
 
   /** Returns these settings for a host whose list of {@link Hosts} is in a folder of its own. */
-  public TlsSettings withHostsIn(Path folder) {
-    return new TlsSettings(files, use, observers, searched, folder);
+  public TlsSettings withHostsIn(Path hosts) {
+    return new TlsSettings(folder, use, observers, searched, hosts);
   }
 
   /** The folder in which this host's list of {@link Hosts} is, if it has one. */
@@ -185,9 +156,9 @@ public final class TlsSettings {
     System.getProperties().putIfAbsent("javax.net.ssl.trustStore", "NONE");
   }
 
-  /** The folder with this host's certificate; empty without one, or if the files are separate. */
+  /** The folder with this host's certificate; empty without one. */
   public Optional<Path> folder() {
-    return Optional.ofNullable(files).map(Files::folder);
+    return Optional.ofNullable(folder);
   }
 
   /** Where this host's files are or were expected, to end a phrase: {@code " in A or B"}, or "". */
@@ -225,7 +196,7 @@ public final class TlsSettings {
     if (use == Use.NEVER || use == Use.BETWEEN_HOSTS && isLocal(address)) {
       return false;
     }
-    if (files == null) {
+    if (folder == null) {
       throw new TlsException(
           Program.named(
                   "%s:%d is not local to this host, so it needs certificates%s; create them with ./vmft"
@@ -233,9 +204,7 @@ public final class TlsSettings {
               .formatted(address.getHostString(), address.getPort(), inFolders()),
           null);
     }
-    if (files.certificate() != null) {
-      var unused = credentials(); // reads the files, so that faults are found early
-    }
+    var _ = credentials(); // reads the files, so that faults are found early
     return true;
   }
 
@@ -333,9 +302,9 @@ public final class TlsSettings {
    * Begins TLS as the client of a connected, blocking socket. The first write makes the handshake.
    *
    * @param host that the server's certificate must name
-   * @param protocols that the client offers (ALPN)
+   * @param protocol that the client offers (ALPN)
    */
-  public Socket encrypt(Socket connected, String host, String... protocols) throws IOException {
+  public Socket encrypt(Socket connected, String host, String protocol) throws IOException {
     TlsContext tls = (TlsContext) clientContext();
     SSLSocket socket =
         (SSLSocket)
@@ -343,7 +312,7 @@ public final class TlsSettings {
                 .getSocketFactory()
                 .createSocket(connected, host, connected.getPort(), /* autoClose= */ true);
     SSLParameters parameters = tls.parameters();
-    parameters.setApplicationProtocols(protocols);
+    parameters.setApplicationProtocols(new String[] {protocol});
     socket.setSSLParameters(parameters);
     return socket;
   }
@@ -367,10 +336,7 @@ public final class TlsSettings {
   private TlsContext build(boolean forClient) {
     X509TrustManager trust = observers && !forClient ? new Observers(trust()) : trust();
     try {
-      return new TlsContext(
-          forClient,
-          files.certificate() == null ? null : keys(),
-          files.authorities() == null ? null : trust);
+      return new TlsContext(forClient, keys(), trust);
     } catch (GeneralSecurityException e) {
       throw unusable(e);
     }
@@ -395,14 +361,16 @@ public final class TlsSettings {
   }
 
   synchronized Credentials credentials() {
-    if (files == null) {
+    if (folder == null) {
       throw new TlsException(
           "TLS needs certificates" + inFolders() + Program.named("; create them with ./vmft certs"),
           null);
     }
     try {
       if (credentials == null) {
-        credentials = new Credentials(files.authorities(), files.certificate(), files.key());
+        credentials =
+            new Credentials(
+                folder.resolve(AUTHORITIES), folder.resolve(CERTIFICATE), folder.resolve(KEY));
       }
       return credentials;
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
@@ -416,12 +384,14 @@ public final class TlsSettings {
             ? "cannot read " + file.getFile()
             : cause.getMessage();
     return new TlsException(
-        "cannot use the certificates %s: %s".formatted(files.text(), why), cause);
+        "cannot use the certificates in %s; expected PEM files %s, %s and %s (PKCS #8, no password): %s"
+            .formatted(folder, AUTHORITIES, CERTIFICATE, KEY, why),
+        cause);
   }
 
   /** Equal for settings that have the same effect. */
   @Override
   public String toString() {
-    return "files=%s use=%s observers=%s hosts=%s".formatted(files, use, observers, hostsFolder);
+    return "folder=%s use=%s observers=%s hosts=%s".formatted(folder, use, observers, hostsFolder);
   }
 }

@@ -54,7 +54,7 @@ class DirectTlsTest {
     plain.setReceiveBufferSize(128 << 10);
     plain.connect(listener.localAddress());
     writer = accepted.get();
-    reader = (SSLSocket) tls.encrypt(plain, "a");
+    reader = (SSLSocket) tls.encrypt(plain, "a", "test");
   }
 
   @AfterEach

@@ -12,7 +12,9 @@ import vmft.cluster.Cluster;
 import vmft.cluster.HostGroup;
 import vmft.demo.kv.KvWorkload;
 import vmft.demo.scenario.ArchitectureOption;
-import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
+import vmft.demo.scenario.Preset;
 import vmft.demo.scenario.Proof;
 import vmft.host.commands.Checkup;
 import vmft.picture.PictureData.Check;
@@ -32,7 +34,7 @@ import vmft.replica.ReplicaStatus;
       "Killed processes lose nothing that they have written. '${vmft} soak blackout' cuts the power"
           + " of real file systems."
     })
-public final class DemoBlackoutCommand extends Demo {
+public final class DemoBlackoutCommand extends Preset {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int CLIENTS = 4;
 
@@ -41,30 +43,40 @@ public final class DemoBlackoutCommand extends Demo {
 
   @Mixin private ArchitectureOption arch;
 
-  /** The outcome, also printed by {@code --json}. */
-  private record Results(boolean verdict, double secondsToAnswer, List<Check> checks)
-      implements Result {}
+  private KvWorkload clients;
+
+  /** Whether the replicas were gone when the hosts returned. */
+  private Check ended;
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LOOPBACK)) {
-      hosts.use(arguments -> JavaCommand.of(Cluster.SMALL_JVM, arguments));
-      HostAndPort network = hosts.startSwitch();
-      hosts
-          .startAll()
-          .up("a", List.of(arch.guest("kv"), "--name=kv", "--durable", "--switch=" + network));
-      screen.announceProtection(
-          "the guest kv has its data only in memory; two hosts keep its log on disk");
-      try (KvWorkload clients = KvWorkload.attach(network, hosts.tls(), CLIENTS, seed)) {
-        screen.heading(CLIENTS + " clients send random requests");
-        return blackout(hosts, clients.patient(PATIENCE));
-      }
-    }
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LOOPBACK;
   }
 
-  private Result blackout(HostGroup hosts, KvWorkload clients)
-      throws IOException, InterruptedException {
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
+    hosts.use(arguments -> JavaCommand.of(Cluster.SMALL_JVM, arguments));
+    HostAndPort network = hosts.startSwitch();
+    hosts
+        .startAll()
+        .up("a", List.of(arch.guest("kv"), "--name=kv", "--durable", "--switch=" + network));
+    screen.announceProtection(
+        "the guest kv has its data only in memory; two hosts keep its log on disk");
+    clients = keep(KvWorkload.attach(network, hosts.tls(), CLIENTS, seed)).patient(PATIENCE);
+    screen.heading(CLIENTS + " clients send random requests");
     clients.start();
+    return proof -> {
+      proof.add(ended);
+      clients.check(proof);
+    };
+  }
+
+  @Override
+  protected Faults faults() {
+    return Faults.inTurn(this::blackout);
+  }
+
+  private void blackout() throws IOException, InterruptedException {
     clients.awaitAnswers(ANSWERS + random.nextInt(ANSWERS), PATIENCE);
     Checkup machine = hosts.awaitProtection();
     List<Long> old =
@@ -72,7 +84,11 @@ public final class DemoBlackoutCommand extends Demo {
             .map(it -> it.orElseThrow().process())
             .toList();
     hosts.cutPower();
-    boolean dead = old.stream().allMatch(pid -> ProcessHandle.of(pid).isEmpty());
+    ended =
+        new Check(
+            old.stream().allMatch(pid -> ProcessHandle.of(pid).isEmpty()),
+            "no replica outlived the blackout",
+            "processes %d and %d are gone".formatted(old.get(0), old.get(1)));
     screen.progress(
         "BLACKOUT after %d answers: all three hosts are killed", clients.answers().count());
     long start = System.nanoTime();
@@ -81,21 +97,21 @@ public final class DemoBlackoutCommand extends Demo {
     screen.progress("two of the hosts start again, and the clients keep asking");
     clients.awaitGuest();
     double seconds = secondsSince(start);
-
+    figures.put("secondsToAnswer", seconds);
     screen.progress("the machine answers after %.1f s", seconds);
     hosts.awaitHolder("kv", "the machine got no backup", ReplicaStatus::isProtected);
     clients.awaitAnswers(CLIENTS + 1, PATIENCE);
     screen.announceProtection("it has a backup again");
-    Proof proof = new Proof();
-    proof.check(
-        dead,
-        "no replica outlived the blackout",
-        "processes %d and %d are gone".formatted(old.get(0), old.get(1)));
+  }
 
-    clients.check(proof);
-    screen.conclude(proof, "all hosts died at once, and the machine came back with its memory.");
-    screen.nextSteps(
+  @Override
+  protected String claim(Proof proof) {
+    return "all hosts died at once, and the machine came back with its memory.";
+  }
+
+  @Override
+  protected List<String> nextSteps() {
+    return List.of(
         "find %s -path '*/store-*/*'    # checkpoints and log of both hosts".formatted(folder));
-    return new Results(proof.passed(), seconds, proof.checks());
   }
 }

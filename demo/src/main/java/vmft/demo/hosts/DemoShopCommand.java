@@ -3,11 +3,13 @@ package vmft.demo.hosts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import vmft.cluster.HostGroup;
+import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
 import vmft.demo.scenario.Proof;
 import vmft.host.records.MachineRecord;
-import vmft.picture.PictureData.Check;
 
 /** {@code vmft demo shop}: the services of a Compose file survive power cuts. */
 @Command(
@@ -18,13 +20,7 @@ import vmft.picture.PictureData.Check;
           + " may be lost.",
       ""
     },
-    footer = {
-      "",
-      "A power cut loses what was not synced. Run the demo as root, in a lab. The lab",
-      "has no internet, so build the images first:",
-      "  examples/shop/build-images",
-      "  tools/lab up --fast ${vmft} demo shop"
-    })
+    footer = {"", "A power cut loses what was not synced. Run the demo as root; it starts a lab."})
 public final class DemoShopCommand extends ShopDemo {
   /** About five seconds, in which the replicas connect to a host that has returned. */
   private static final int ORDERS_BETWEEN_CUTS = 50;
@@ -44,62 +40,49 @@ public final class DemoShopCommand extends ShopDemo {
   /** The power cut of all hosts. Times count from the return of the power. */
   private record Blackout(double secondsToAnswer, double secondsToProtection) {}
 
-  /** The outcome, also printed by {@code --json}. */
-  private record Results(
-      boolean verdict,
-      double secondsToStart,
-      List<Cut> cuts,
-      Blackout blackout,
-      int confirmedOrders,
-      List<Check> checks)
-      implements Result {}
+  private final List<Cut> cuts = new ArrayList<>();
+  private Customers customers;
+  private Blackout blackout;
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    provideImages();
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB_WITH_DISKS);
-        Customers customers = new Customers(true)) {
-      hosts.startAll();
-      double secondsToStart = start(hosts);
-      for (String host : HostGroup.NAMES) {
-        customers.connect(host);
-      }
-      screen.announceProtection(
-          text("after %.0f s; clients order through a, b and c", secondsToStart));
-      customers.awaitOrders(ORDERS_BETWEEN_CUTS);
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LAB_WITH_DISKS;
+  }
 
-      screen.heading("Each host loses power");
-      List<Cut> cuts = cutEach(hosts, customers);
-      screen.heading("All hosts lose power at once");
-      Blackout blackout = cutAll(hosts, customers);
-
-      Proof proof = new Proof();
-      customers.audit("a", proof);
-      int orders = customers.confirmedOrders();
-      boolean proved = screen.conclude(proof, summary(orders, cuts, blackout));
-      return new Results(proved, secondsToStart, cuts, blackout, orders, proof.checks());
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
+    customers = keep(new Customers(true));
+    double seconds = startShop();
+    figures.put("secondsToStart", seconds);
+    for (String host : HostGroup.NAMES) {
+      customers.connect(host);
     }
+    screen.announceProtection(text("after %.0f s; clients order through a, b and c", seconds));
+    customers.awaitOrders(ORDERS_BETWEEN_CUTS);
+    return proof -> customers.audit("a", proof);
+  }
+
+  @Override
+  protected Faults faults() {
+    return Faults.inTurn(this::cutEach, this::cutAll);
   }
 
   /** Cuts the primary whenever it has not had its turn, because a takeover is the hardest case. */
-  private List<Cut> cutEach(HostGroup hosts, Customers customers)
-      throws IOException, InterruptedException {
-    List<Cut> cuts = new ArrayList<>();
+  private void cutEach() throws IOException, InterruptedException {
+    screen.heading("Each host loses power");
     List<String> remaining = new ArrayList<>(HostGroup.NAMES);
     while (!remaining.isEmpty()) {
       MachineRecord machine = hosts.awaitProtection().machine();
       String primary = machine.holder().host();
       String host = remaining.contains(primary) ? primary : remaining.get(0);
       remaining.remove(host);
-      cuts.add(cutOne(hosts, customers, host, HostGroup.roleOf(host, machine)));
+      cuts.add(cutOne(host, HostGroup.roleOf(host, machine)));
       customers.connect(host);
       customers.awaitOrders(ORDERS_BETWEEN_CUTS);
     }
-    return cuts;
   }
 
-  private Cut cutOne(HostGroup hosts, Customers customers, String host, String role)
-      throws IOException, InterruptedException {
+  private Cut cutOne(String host, String role) throws IOException, InterruptedException {
 
     long start = System.nanoTime();
     hosts.cutPower(host);
@@ -116,8 +99,8 @@ public final class DemoShopCommand extends ShopDemo {
     return cut;
   }
 
-  private Blackout cutAll(HostGroup hosts, Customers customers)
-      throws IOException, InterruptedException {
+  private void cutAll() throws IOException, InterruptedException {
+    screen.heading("All hosts lose power at once");
     hosts.awaitProtection();
     hosts.cutPower();
     for (String host : HostGroup.NAMES) {
@@ -131,15 +114,17 @@ public final class DemoShopCommand extends ShopDemo {
     }
     double secondsToAnswer = secondsSince(start);
     hosts.awaitProtection();
-    Blackout blackout = new Blackout(secondsToAnswer, secondsSince(start));
+    blackout = new Blackout(secondsToAnswer, secondsSince(start));
     screen.progress(
         "the power returns: the shop takes orders after %.0f s, and is protected after %.0f s",
         blackout.secondsToAnswer, blackout.secondsToProtection);
     customers.awaitOrders(ORDERS_DURING_OUTAGE);
-    return blackout;
   }
 
-  private static String summary(int orders, List<Cut> cuts, Blackout blackout) {
+  @Override
+  protected String claim(Proof proof) {
+    int orders = customers.confirmedOrders();
+    figures.putAll(Map.of("cuts", cuts, "blackout", blackout, "confirmedOrders", orders));
     return text(
         "none of %d confirmed orders was lost. Clients waited at most %.1f s when a host failed,"
             + " and %.0f s after all had failed.",

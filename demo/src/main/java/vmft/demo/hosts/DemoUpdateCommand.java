@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.Writer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -14,8 +15,9 @@ import vmft.cli.Ranges;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Programs;
 import vmft.control.ReplicaReport;
+import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
 import vmft.demo.scenario.Proof;
-import vmft.picture.PictureData.Check;
 
 /** {@code vmft demo update}: a web application gets new versions, and no request fails. */
 @Command(
@@ -25,12 +27,7 @@ import vmft.picture.PictureData.Check;
           + " version is broken, and the primary dies during another.",
       ""
     },
-    footer = {
-      "",
-      "Run the demo in a lab. That has no internet, so build the images first:",
-      "  examples/shop/build-images",
-      "  tools/lab up --fast ${vmft} demo update"
-    })
+    footer = {"", "The demo starts a lab."})
 public final class DemoUpdateCommand extends ShopDemo {
   private static final int BROKEN_UPDATE = 2;
   private static final int UPDATE_WITH_TAKEOVER = 3;
@@ -77,10 +74,15 @@ public final class DemoUpdateCommand extends ShopDemo {
     }
   }
 
-  /** The outcome, also printed by {@code --json}. */
-  private record Results(
-      boolean verdict, List<Update> updates, int confirmedOrders, List<Check> checks)
-      implements Result {}
+  private final List<Update> updates = new ArrayList<>();
+
+  /** The updates that have ended otherwise than they should. */
+  private final List<String> wrong = new ArrayList<>();
+
+  private Customers customers;
+
+  /** The guest's usage after {@link #STEADY_UPDATE}. */
+  private Usage steady;
 
   @Override
   protected void checkOptions() {
@@ -89,62 +91,52 @@ public final class DemoUpdateCommand extends ShopDemo {
   }
 
   @Override
-  protected Result run() throws IOException, InterruptedException {
-    provideImages();
-    try (HostGroup hosts = new HostGroup(folder, HostGroup.Site.LAB);
-        Customers customers = new Customers(false)) {
-      hosts.startAll();
-      var unused = start(hosts);
-      customers.connect("a");
-      customers.connect("c");
-      Process session = exec(hosts, "db", "psql", "-qAtU", "postgres").start();
-      String backend = backendOf(session);
+  protected HostGroup.Site site() {
+    return HostGroup.Site.LAB;
+  }
 
-      screen.heading("Clients order through a and c, and a session with the database is open");
-      Proof proof = new Proof();
-      List<Update> updates = updateAll(hosts, customers, proof);
+  @Override
+  protected FaultLoop.Clients start() throws IOException, InterruptedException {
+    customers = keep(new Customers(false));
+    var _ = startShop();
+    customers.connect("a");
+    customers.connect("c");
+    Process session = exec("db", "psql", "-qAtU", "postgres").start();
+    String backend = backendOf(session);
+    screen.heading("Clients order through a and c, and a session with the database is open");
+    return proof -> {
+      if (count > STEADY_UPDATE) {
+        Usage.of(hosts).checkSince(steady, proof);
+      }
+      proof.checkNo(
+          wrong, "each good release served, and the broken one never", "as the shop says");
       proof.check(
           !backend.isEmpty() && backend.equals(backendOf(session)),
           "the session with the database stayed open",
           "its server process is " + backend);
       customers.audit("a", proof);
-      int orders = customers.confirmedOrders();
-      double pause = updates.stream().mapToDouble(Update::pauseMillis).max().orElseThrow();
-      String claim =
-          text(
-              "none of %d requests failed in %d updates. Clients waited at most %.1f s.",
-              orders, count, pause / 1e3);
-      return new Results(screen.conclude(proof, claim), updates, orders, proof.checks());
-    }
+    };
   }
 
-  private List<Update> updateAll(HostGroup hosts, Customers customers, Proof proof)
-      throws IOException, InterruptedException {
-    List<Update> updates = new ArrayList<>();
-    List<String> wrong = new ArrayList<>();
-    Usage steady = null;
-    for (int number = 1; number <= count; number++) {
-      Update update = update(hosts, customers, number);
-      boolean isBroken = number == BROKEN_UPDATE;
-      if (update.exitCode != (isBroken ? 1 : 0)
-          || !update.release.equals(Integer.toString(isBroken ? number - 1 : number))) {
-        wrong.add("update %d: %s".formatted(number, update));
-      }
-      updates.add(update);
-      steady = number == STEADY_UPDATE ? Usage.of(hosts) : steady;
-    }
-    if (count > STEADY_UPDATE) {
-      Usage.of(hosts).checkSince(steady, proof);
-    }
-    proof.checkNo(wrong, "each good release served, and the broken one never", "as the shop says");
-    return updates;
+  @Override
+  protected Faults faults() {
+    return Faults.times(count, this::update);
   }
 
-  private Update update(HostGroup hosts, Customers customers, int number)
-      throws IOException, InterruptedException {
+  @Override
+  protected String claim(Proof proof) {
+    int orders = customers.confirmedOrders();
+    figures.putAll(Map.of("updates", updates, "confirmedOrders", orders));
+    double pause = updates.stream().mapToDouble(Update::pauseMillis).max().orElseThrow();
+    return text(
+        "none of %d requests failed in %d updates. Clients waited at most %.1f s.",
+        orders, count, pause / 1e3);
+  }
+
+  private String update(int number) throws IOException, InterruptedException {
     long primary = hosts.awaitProtection().holder().map(ReplicaReport::process).orElseThrow();
     long start = System.nanoTime();
-    ProcessBuilder command = up(hosts).redirectErrorStream(true);
+    ProcessBuilder command = up().redirectErrorStream(true);
     command.environment().put("SHOP_RELEASE", Integer.toString(number));
     if (number == BROKEN_UPDATE) {
       command.environment().put("SHOP_USER", "nobody");
@@ -164,19 +156,24 @@ public final class DemoUpdateCommand extends ShopDemo {
     int exitCode = up.waitFor();
     double seconds = secondsSince(start);
     customers.awaitOrders(ORDERS_BETWEEN_UPDATES);
-    String release = Programs.output(exec(hosts, "web", "printenv", "RELEASE")).strip();
+    String release = Programs.output(exec("web", "printenv", "RELEASE")).strip();
     Update update = new Update(exitCode, release, seconds, customers.pauseMillis(start));
-    screen.progress(
-        "update %d takes %.1f s; clients wait at most %.2f s. %s",
-        number, seconds, update.pauseMillis / 1e3, last);
-    return update;
+    updates.add(update);
+    boolean isBroken = number == BROKEN_UPDATE;
+    if (exitCode != (isBroken ? 1 : 0)
+        || !release.equals(Integer.toString(isBroken ? number - 1 : number))) {
+      wrong.add("update %d: %s".formatted(number, update));
+    }
+    steady = number == STEADY_UPDATE ? Usage.of(hosts) : steady;
+    return text(
+        "takes %.1f s; clients wait at most %.2f s. %s", seconds, update.pauseMillis / 1e3, last);
   }
 
   private static boolean isUpdating(ReplicaReport live) {
     return live.services() != null && live.services().version().updating() != null;
   }
 
-  private static ProcessBuilder exec(HostGroup hosts, String service, String... command) {
+  private ProcessBuilder exec(String service, String... command) {
     return hosts.command(
         "b", Programs.concat(List.of("exec", NAME, "--service", service, "--"), command));
   }

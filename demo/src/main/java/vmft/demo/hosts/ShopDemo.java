@@ -6,18 +6,15 @@ import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
-import vmft.cluster.HostGroup;
-import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.core.Failure;
-import vmft.core.Program;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
-import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.Preset;
 import vmft.json.Json;
 
 /** A demo that runs {@code examples/shop} on the hosts of a lab. */
-abstract class ShopDemo extends Demo {
+abstract class ShopDemo extends Preset {
   static final String NAME = "shop";
   private static final List<String> TAGS = List.of("postgres", "python");
   private static final List<String> UP = List.of("up", NAME, "--file", "compose.yaml", "--detach");
@@ -30,14 +27,10 @@ abstract class ShopDemo extends Demo {
               + " examples/shop/images).")
   private Path images;
 
-  private final Path example =
-      Path.of(System.getenv().getOrDefault("VMFT_HOME", "."), "examples", NAME)
-          .toAbsolutePath()
-          .normalize();
+  private final Path example = HOME.resolve("examples", NAME).toAbsolutePath().normalize();
 
   @Override
   protected void checkOptions() {
-    Lab.require(Program.named("--fast ./vmft demo " + spec.name()));
     if (!Files.isDirectory(example)) {
       throw new VmftException(
           Failure.MISSING, example + " is missing; run this demo from a clone of vmft");
@@ -45,9 +38,12 @@ abstract class ShopDemo extends Demo {
     images = images == null ? example.resolve("images") : images.toAbsolutePath();
   }
 
-  void provideImages() throws IOException, InterruptedException {
+  @Override
+  protected final void buildGuests() throws IOException, InterruptedException {
     if (!hasImages()) {
-      buildImages();
+      err().println("Building the images postgres and python in " + images + " (a few minutes)");
+      Programs.output(
+          new ProcessBuilder(example.resolve("build-images").toString(), images.toString()));
     }
   }
 
@@ -59,29 +55,16 @@ abstract class ShopDemo extends Demo {
             .containsAll(TAGS);
   }
 
-  private void buildImages() throws InterruptedException {
-    screen.line("Building the images postgres and python in " + images + " (a few minutes)");
-    List<String> command = List.of(example.resolve("build-images").toString(), images.toString());
-    try {
-      Programs.output(new ProcessBuilder(command));
-    } catch (IOException e) {
-      throw new VmftException(
-          Failure.MISSING,
-          "Cannot build the images (%s). The lab has no internet; run this outside it: %s"
-              .formatted(e.getMessage(), String.join(" ", command)),
-          e);
-    }
-  }
-
-  /** Types the one command, and returns its duration in seconds. */
-  double start(HostGroup hosts) throws IOException, InterruptedException {
+  /** Starts the hosts, types the one command, and returns its duration in seconds. */
+  double startShop() throws IOException, InterruptedException {
+    hosts.startAll();
     screen.heading("On host a: vmft " + String.join(" ", UP));
     long start = System.nanoTime();
-    Programs.output(up(hosts)).lines().forEach(line -> screen.progress("%s", line));
+    Programs.output(up()).lines().forEach(line -> screen.progress("%s", line));
     return secondsSince(start);
   }
 
-  ProcessBuilder up(HostGroup hosts) {
+  ProcessBuilder up() {
     ProcessBuilder up = hosts.command("a", UP).directory(example.toFile());
     up.environment().put("IMAGES", images.toString());
     // The host's own cache is empty, and the lab cannot download Debian's packages.

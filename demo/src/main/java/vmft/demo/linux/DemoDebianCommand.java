@@ -5,7 +5,9 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import vmft.cluster.Pair;
+import vmft.demo.scenario.ArchitectureOption;
 import vmft.demo.scenario.FailoverDemo;
 import vmft.demo.scenario.Workload;
 
@@ -25,6 +27,8 @@ import vmft.demo.scenario.Workload;
 public final class DemoDebianCommand extends FailoverDemo {
   private static final String GUEST = "debian-demo";
 
+  @Mixin private ArchitectureOption arch = ArchitectureOption.forLinux();
+
   private Path guest;
 
   public DemoDebianCommand() {
@@ -34,8 +38,8 @@ public final class DemoDebianCommand extends FailoverDemo {
   @Override
   protected void checkOptions() {
     super.checkOptions();
-    String build = "debian --name " + GUEST + " --package postgresql --package nginx";
-    guest = LinuxBoot.guest(build, GUEST);
+    String build = "debian --name " + arch.guest(GUEST) + " --package postgresql --package nginx";
+    guest = LinuxBoot.guest(arch.addTo(build), arch.guest(GUEST));
   }
 
   /** A trace would hold all that Debian reads from its disk. */

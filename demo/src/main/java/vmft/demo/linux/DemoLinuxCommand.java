@@ -35,7 +35,7 @@ public final class DemoLinuxCommand extends FailoverDemo {
       description = "Guest memory in MiB, 64 to 4096 (default: what the guest asks for).")
   private Integer memoryMib;
 
-  @Mixin private ArchitectureOption arch;
+  @Mixin private ArchitectureOption arch = ArchitectureOption.forLinux();
 
   private Path guest;
 

@@ -48,7 +48,7 @@ public final class DemoLinuxDiskCommand extends FailoverDemo {
   @Option(names = "--root", description = "Put the guest's root file system on the disk, too.")
   private boolean root;
 
-  @Mixin private ArchitectureOption arch;
+  @Mixin private ArchitectureOption arch = ArchitectureOption.forLinux();
 
   private Path guest;
 

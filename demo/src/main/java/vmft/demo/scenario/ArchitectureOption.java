@@ -2,6 +2,7 @@ package vmft.demo.scenario;
 
 import picocli.CommandLine.Option;
 import vmft.machine.Architecture;
+import vmft.setup.Engine;
 import vmft.setup.Guests;
 
 /** The option {@code --arch} of demos whose guest exists for both architectures. */
@@ -12,6 +13,13 @@ public final class ArchitectureOption {
       description = "Architecture of the machine (default ${DEFAULT-VALUE}).")
   private Architecture architecture = Architecture.RISCV64;
 
+  /** Returns the option for a Linux guest, which is amd64 if this computer can run that. */
+  public static ArchitectureOption forLinux() {
+    ArchitectureOption option = new ArchitectureOption();
+    option.architecture = Engine.mayRunAmd64() ? Architecture.AMD64 : Architecture.RISCV64;
+    return option;
+  }
+
   public Architecture get() {
     return architecture;
   }
@@ -21,8 +29,8 @@ public final class ArchitectureOption {
     return Guests.nameFor(name, architecture);
   }
 
-  /** Adds this option to arguments of {@code vmft image}, unless it has the default value. */
+  /** Adds this option to arguments of {@code vmft image}. */
   public String addTo(String arguments) {
-    return architecture == Architecture.RISCV64 ? arguments : arguments + " --arch " + architecture;
+    return arguments + " --arch " + architecture;
   }
 }

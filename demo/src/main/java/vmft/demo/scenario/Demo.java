@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine.Command;
@@ -36,6 +37,11 @@ public abstract class Demo extends Subcommand {
     /** Whether everything that had to hold did. */
     boolean verdict();
 
+    /** Further fields of its JSON. */
+    default Map<String, Object> moreFields() {
+      return Map.of();
+    }
+
     /** What the run looked like; empty if that is not recorded. */
     default List<Machine> picture() {
       return List.of();
@@ -60,10 +66,6 @@ public abstract class Demo extends Subcommand {
       names = "--json",
       description = "Print the results as JSON, and everything else to stderr.")
   private boolean json;
-
-  /** Accepted for scripts of the first releases; it only causes a warning. */
-  @Option(names = "--silence-limit", paramLabel = "MS", hidden = true)
-  private Integer silenceLimit;
 
   // These are set before run is called.
   protected Screen screen;
@@ -91,15 +93,13 @@ public abstract class Demo extends Subcommand {
     seed = seedOption == null ? ThreadLocalRandom.current().nextInt(1_000_000) : seedOption;
     random = new Random(seed);
     screen = json ? Screen.stderr() : Screen.stdout();
-    if (silenceLimit != null) {
-      screen.line("WARNING: --silence-limit has no effect here; busy hosts get more time anyway.");
-    }
     folder = RunFolder.create(spec, directory);
     screen.line("Seed %d. Logs, traces and packet captures go to %s".formatted(seed, folder));
     try {
       Result result = run();
       if (json) {
         ObjectNode figures = Json.MAPPER.valueToTree(result);
+        figures.setAll(Json.MAPPER.<ObjectNode>valueToTree(result.moreFields()));
         figures.put("seed", seed).put("folder", folder.toString());
         System.out.println(Json.pretty(figures));
       }

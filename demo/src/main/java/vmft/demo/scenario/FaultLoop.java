@@ -1,7 +1,6 @@
 package vmft.demo.scenario;
 
 import java.io.IOException;
-import java.util.function.IntPredicate;
 import vmft.cluster.ClusterException;
 
 /** The loop of every soak test: clients work, a fault strikes, and the clients' data is checked. */
@@ -20,32 +19,22 @@ public final class FaultLoop {
     void audit(Proof proof) throws IOException, InterruptedException;
   }
 
-  /** What goes wrong. */
-  @FunctionalInterface
-  public interface Faults {
-    /**
-     * Causes a fault, and returns when the machine works again.
-     *
-     * @param round counts from 1
-     * @return one line about what has happened
-     */
-    String strike(int round) throws IOException, InterruptedException;
-  }
-
   private FaultLoop() {}
 
   /**
    * Plays rounds until there are no more, or a check fails.
    *
-   * @param more whether there is a round with this number
    * @return the checks of the round that has failed, or else those of the final audit
    */
-  public static Proof run(IntPredicate more, Clients clients, Faults faults, Screen screen)
+  public static Proof run(Clients clients, Faults faults, Screen screen)
       throws IOException, InterruptedException {
-    for (int round = 1; more.test(round); round++) {
+    for (int round = 1; faults.more().test(round); round++) {
       try {
         clients.work();
-        screen.line("%5d  %s".formatted(round, faults.strike(round)));
+        String event = faults.strike().in(round);
+        if (!event.isEmpty()) {
+          screen.line("%5d  %s".formatted(round, event));
+        }
         Proof proof = new Proof();
         clients.check(proof);
         if (proof.failure().isPresent()) {

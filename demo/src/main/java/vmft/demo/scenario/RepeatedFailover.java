@@ -70,7 +70,7 @@ public final class RepeatedFailover {
   public Result run(int failures, Screen screen) throws IOException, InterruptedException {
     workload.start(new LiveView(screen, pair, workload));
     incident = new Incident(Fault.KILL_PRIMARY);
-    Proof proof = FaultLoop.run(round -> round <= failures, this::audit, round -> fail(), screen);
+    Proof proof = FaultLoop.run(this::audit, Faults.times(failures, _ -> fail()), screen);
     String summary =
         text(
             "%d failures in a row; clients waited %s; protected again after %s",

@@ -17,7 +17,6 @@ import java.util.function.Predicate;
 import vmft.channel.HostAndPort;
 import vmft.core.ByteRange;
 import vmft.core.Term;
-import vmft.demo.TestCluster;
 import vmft.demo.bank.TransferHistory.Order;
 import vmft.device.disk.DiskAnswer;
 import vmft.device.disk.DiskRequest;
@@ -41,6 +40,7 @@ import vmft.setup.Engine;
 import vmft.setup.Guests;
 import vmft.store.SnapshotFile;
 import vmft.tas.TestAndSet;
+import vmft.testing.Wait;
 import vmft.tls.TlsSettings;
 
 /** Replicas of the bank, their arbiter and a client, all in this process. */
@@ -170,7 +170,7 @@ final class LocalBank implements AutoCloseable {
 
     Replica join(Replica live) throws Exception {
       startJoining(live);
-      TestCluster.await("the backup's disk is current", running::hasCurrentDisk);
+      Wait.until("the backup's disk is current", running::hasCurrentDisk);
       return this;
     }
 
@@ -217,7 +217,7 @@ final class LocalBank implements AutoCloseable {
       synchronized (this) {
         slow = requests;
       }
-      TestCluster.await("a request is held", this::holdsAny);
+      Wait.until("a request is held", this::holdsAny);
     }
 
     private synchronized boolean holdsAny() {
@@ -303,7 +303,7 @@ final class LocalBank implements AutoCloseable {
 
     @Override
     public CompletionStage<Optional<List<Winner>>> winners(
-        String from, String end, int expected, Duration timeout) {
+        String from, String end, Duration timeout) {
       throw new AssertionError("only a replica with a name reads");
     }
 

@@ -22,9 +22,9 @@ import vmft.cluster.ClusterException;
 import vmft.cluster.DiskServer;
 import vmft.cluster.Pair;
 import vmft.cluster.VmftProcess;
-import vmft.demo.TestCluster;
 import vmft.event.Event;
 import vmft.replica.Milestone;
+import vmft.testing.Wait;
 
 /** Each replica has its own disk (paper §4.1), and the survivor's has every byte. */
 @TestMethodOrder(OrderAnnotation.class)
@@ -68,11 +68,11 @@ class SeparateDisksTest {
       try (BankWorkload clients = new BankWorkload(cluster, 8, SEED)) {
         clients.start();
         TransferHistory history = clients.history();
-        TestCluster.await("the bank works", () -> history.acknowledgements().count() > 100);
+        Wait.until("the bank works", () -> history.acknowledgements().count() > 100);
         pair.primary().kill();
         long killed = System.nanoTime();
         assertThat(pair.backup().await(Milestone.Kind.LIVE, Duration.ofSeconds(30))).isPresent();
-        TestCluster.await(
+        Wait.until(
             "the bank works again", () -> history.acknowledgements().since(killed).count() > 100);
         BankClient.State state = clients.shutDown(pair.backup());
         assertThat(pair.backup().exitCode()).hasValue(0);
@@ -146,8 +146,7 @@ class SeparateDisksTest {
 
   private static void awaitTransfers(BankWorkload clients) throws InterruptedException {
     long now = System.nanoTime();
-    TestCluster.await(
-        "transfers", () -> clients.history().acknowledgements().since(now).count() > 100);
+    Wait.until("transfers", () -> clients.history().acknowledgements().since(now).count() > 100);
   }
 
   private static HostAndPort addressOf(VmftProcess replica) throws InterruptedException {

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cluster.Pair;
-import vmft.demo.TestCluster;
 import vmft.demo.scenario.AnswerTimes;
 import vmft.demo.scenario.Fault;
 import vmft.demo.scenario.Proof;
@@ -24,6 +23,7 @@ import vmft.nbd.store.DiskCopy;
 import vmft.nbd.store.FileStore;
 import vmft.nbd.store.RemoteStore;
 import vmft.picture.PictureData.Check;
+import vmft.testing.Wait;
 
 /** Faults of and around a shared disk, with real processes. All tests use one bank in turn. */
 @Tag("end-to-end")
@@ -64,12 +64,11 @@ class SharedDiskTest {
         assertThatCopyIsASnapshotOfOneMoment(answers);
         bank.disk().process().kill();
         long killed = System.nanoTime();
-        TestCluster.await("the primary misses its disk", () -> noted(pair, "disk stalled"));
+        Wait.until("the primary misses its disk", () -> noted(pair, "disk stalled"));
         long whileAway = answers.since(killed).count();
         bank.disk().restart();
-        TestCluster.await("the disk is back", () -> noted(pair, "disk connected again"));
-        TestCluster.await(
-            "the bank works again", () -> answers.since(killed).count() > whileAway + 50);
+        Wait.until("the disk is back", () -> noted(pair, "disk connected again"));
+        Wait.until("the bank works again", () -> answers.since(killed).count() > whileAway + 50);
         assertThat(pair.isProtected()).isTrue();
         BankClient.State state = shutDown(clients, pair);
         // Each client had one request in flight, whose answer may have been on its way.
@@ -85,7 +84,7 @@ class SharedDiskTest {
     Path copy = folder.resolve("copy.img");
     copyDiskTo(copy);
     long copied = answers.count();
-    TestCluster.await("the bank keeps working", () -> answers.count() > copied + 50);
+    Wait.until("the bank keeps working", () -> answers.count() > copied + 50);
 
     Audit.Result books = new Audit().examine(BankImage.read(copy));
     assertThat(books.findings()).as("seed %d", SEED).isEmpty();
@@ -95,7 +94,7 @@ class SharedDiskTest {
   private static AnswerTimes startAndAwaitWork(BankWorkload clients) throws InterruptedException {
     clients.start();
     AnswerTimes answers = clients.history().acknowledgements();
-    TestCluster.await("the bank works", () -> answers.count() > 50);
+    Wait.until("the bank works", () -> answers.count() > 50);
     return answers;
   }
 

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -23,7 +22,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.cluster.FilesOfHost;
 import vmft.core.Term;
-import vmft.demo.TestCluster;
 import vmft.demo.bank.LocalBank.Replica;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
@@ -43,7 +41,7 @@ import vmft.packet.Ipv4Address;
 import vmft.protocol.ReplicaState;
 import vmft.run.DiskConnection;
 import vmft.run.Volume;
-import vmft.run.VolumeJoin;
+import vmft.testing.Wait;
 
 /** Machines with volumes fail over, and machines with any remote disk are saved and continued. */
 @Timeout(180)
@@ -82,8 +80,7 @@ class VolumePairTest {
   }
 
   private Replica joining(String name, Path image) throws Exception {
-    VolumeJoin.Live live = new VolumeJoin.Live(volume.uri(), Optional.of(volume::answer));
-    volume = Volume.join(files(image), live, volume.kind(), ANY_PORT, LOCAL_ONLY);
+    volume = Volume.join(files(image), volume::answer, volume.kind(), ANY_PORT, LOCAL_ONLY);
     return bank.replica(name, volume, volume.kind(), 1);
   }
 
@@ -163,7 +160,7 @@ class VolumePairTest {
     bank.transfer(1);
     second.disk.hold(request -> request.operation() == Operation.FLUSH);
     FutureTask<Void> transfer = transferInBackground(1);
-    TestCluster.await(
+    Wait.until(
         "the status says why",
         () -> String.valueOf(first.running.status().clientsWait()).contains("flushed its disk"));
     assertThat(bank.history.acknowledgements().count()).isEqualTo(1);
@@ -283,7 +280,7 @@ class VolumePairTest {
     first.disk.hold(request -> request.operation() == Operation.WRITE);
     bank.arbiter.answers = false;
     second.close();
-    TestCluster.await(
+    Wait.until(
         "it claims", () -> first.running.status().state() == ReplicaState.CLAIMING_TO_STAY_LIVE);
     assertThat(first.shutDown(saved)).isTrue();
     assertThat(first.shutDown(folder.resolve("again.vm"))).isTrue();

@@ -25,6 +25,7 @@ import vmft.net.host.HostStack;
 import vmft.net.host.UdpSocket;
 import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
+import vmft.testing.Wait;
 
 @Timeout(300)
 class KvClientTest {
@@ -209,9 +210,7 @@ class KvClientTest {
         RequestMix mix = new RequestMix(5, number, 3);
         KvWorkload.run(threads, four.get(number), mix, 1_000, answers);
       }
-      while (history.size() < operations) {
-        Thread.sleep(1);
-      }
+      Wait.until(() -> history.size() >= operations);
       threads.stop(Duration.ofSeconds(30));
     }
     four.forEach(KvClient::close);

@@ -22,9 +22,9 @@ class DemoLinuxDiskTest {
   @Test
   void fileSystemAndAcknowledgedRecordsSurviveTheirHost() {
     assumeTrue(
-        Stream.of("linux", "linux-redis-server")
+        Stream.of("linux-amd64", "linux-redis-server-amd64")
             .anyMatch(guest -> GuestFolder.isOne(Guests.resolve(guest))),
-        "no Linux guest; see ./vmft image linux");
+        "no Linux guest; see ./vmft image linux --arch amd64");
     assumeTrue(Ext4ImageTest.toolsAreInstalled(), "e2fsprogs is not installed");
     String run = folder.resolve("run").toString();
     assertThat(

@@ -33,6 +33,7 @@ import vmft.picture.PictureData.Replica;
 import vmft.picture.PictureData.Sample;
 import vmft.picture.PictureData.Step;
 import vmft.picture.PictureData.Takeover;
+import vmft.testing.Wait;
 
 /** The page as a reader sees it. */
 @Tag("slow")
@@ -71,7 +72,7 @@ class PictureInBrowserTest {
         .contains("33.4\nb LIVE", "✓ nothing was lost 7 of 7", "1,200\ntimer, 3,000 bytes");
     browser.evaluate("document.querySelector('button').click()");
     String moment = "document.querySelector('.moment').textContent";
-    WatchedPage.await("slow motion", () -> browser.evaluate(moment).asString().endsWith(" ms"));
+    Wait.until("slow motion", () -> browser.evaluate(moment).asString().endsWith(" ms"));
   }
 
   @Test
@@ -115,7 +116,7 @@ class PictureInBrowserTest {
           .contains("amd64");
 
       machines.remove(17);
-      WatchedPage.await("a removed machine goes", () -> !browser.text().contains("web17"));
+      Wait.until("a removed machine goes", () -> !browser.text().contains("web17"));
     } finally {
       server.stop(0);
     }
@@ -169,6 +170,6 @@ class PictureInBrowserTest {
   }
 
   private static void await(String text) throws Exception {
-    WatchedPage.await(text, () -> browser.text().contains(text));
+    Wait.until(text, () -> browser.text().contains(text));
   }
 }

@@ -3,15 +3,12 @@ package vmft.demo.picture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URI;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
+import vmft.testing.Wait;
 
 /** The page of {@code vmft host --http} as a reader sees it, on computers that have a browser. */
 public final class WatchedPage implements AutoCloseable {
-
-  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   /** The browser, or null on a computer without one. */
   private final Browser browser;
@@ -31,7 +28,7 @@ public final class WatchedPage implements AutoCloseable {
     }
     WatchedPage page = new WatchedPage(new Browser());
     page.browser.show(1100, 900, "light");
-    await("a page", () -> address.get().find());
+    Wait.until("a page", () -> address.get().find());
     Matcher found = address.get();
     assertThat(found.find()).isTrue();
     page.browser.open(URI.create(found.group(1)));
@@ -41,15 +38,7 @@ public final class WatchedPage implements AutoCloseable {
   /** Waits until the page contains a text. */
   public void awaitText(String text) throws Exception {
     if (browser != null) {
-      await(text, () -> browser.text().contains(text));
-    }
-  }
-
-  static void await(String what, Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + PATIENCE_NANOS;
-    while (!condition.call()) {
-      assertThat(System.nanoTime()).as("waited for: " + what).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(50);
+      Wait.until(text, () -> browser.text().contains(text));
     }
   }
 

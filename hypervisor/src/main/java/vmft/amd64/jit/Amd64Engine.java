@@ -28,7 +28,6 @@ import vmft.engine.jit.memory.HostMmu;
 import vmft.engine.jit.memory.Payoff;
 import vmft.engine.jit.memory.WindowPool;
 import vmft.engine.jit.memory.WindowRules;
-import vmft.engine.jit.platform.NativeCall;
 import vmft.engine.jit.platform.NativeMemory;
 
 /** The {@link CpuEngine} of amd64 machines; see the package for an overview. */
@@ -123,7 +122,6 @@ public final class Amd64Engine extends TranslatingEngine<Amd64State> {
      */
     @Override
     public Amd64Engine create(long ramBytes, int harts, Amd64Bus bus) {
-      NativeCall.bind();
       HostMmu mmu = windows == Thresholds.NEVER ? null : WindowRules.mmu();
       return build(
           new AddressRange(0, ramBytes),

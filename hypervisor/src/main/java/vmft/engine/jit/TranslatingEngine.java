@@ -1,7 +1,5 @@
 package vmft.engine.jit;
 
-import com.sun.jna.Native;
-import com.sun.jna.Pointer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -29,6 +27,7 @@ import vmft.engine.jit.memory.Ram;
 import vmft.engine.jit.platform.HostLimits;
 import vmft.engine.jit.platform.NativeMemory;
 import vmft.engine.jit.platform.PerfMap;
+import vmft.linux.Native;
 
 /**
  * What the engines that generate code have in common: RAM and its snapshots, the answers to clock
@@ -156,7 +155,7 @@ public abstract class TranslatingEngine<S extends CpuState> implements CpuEngine
 
   /** Where generated code finds the {@link CycleClock}, which the answers follow. */
   protected final long cycleClockAddress() {
-    return Pointer.nativeValue(Native.getDirectBufferPointer(answerMemory));
+    return Native.addressOf(answerMemory);
   }
 
   protected final void nextSlice() {

@@ -3,9 +3,9 @@ package vmft.riscv64.jit;
 import vmft.engine.jit.Observer;
 import vmft.engine.jit.memory.Payoff;
 import vmft.engine.jit.memory.Ram;
-import vmft.engine.jit.platform.NativeCall;
 import vmft.engine.jit.platform.NativeMemory;
 import vmft.engine.jit.platform.X86Assembler;
+import vmft.linux.Native;
 import vmft.riscv64.jit.codegen.CodeCache;
 import vmft.riscv64.jit.codegen.CodeGenerator;
 import vmft.riscv64.jit.codegen.Exit;
@@ -249,7 +249,7 @@ final class Executor {
     hart.set(Hart.PENDING, csrs.pending() != 0 ? Mstatus.SIE : 0);
     hart.set(Hart.FLOAT_MODE, csrs.floatMode());
     hart.set(Hart.MXCSR, RoundingCode.mxcsr(csrs.roundingMode()));
-    NativeCall.enter(hart.address + Hart.RBP, code.address() + position, code.address());
+    Native.run(code.address(), hart.address + Hart.RBP, code.address() + position);
     if (hart.privilege() != privilege) {
       spaces.unparked();
     }

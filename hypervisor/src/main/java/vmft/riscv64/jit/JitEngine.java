@@ -11,7 +11,6 @@ import vmft.engine.jit.TranslatingEngine;
 import vmft.engine.jit.memory.HostMmu;
 import vmft.engine.jit.memory.WindowPool;
 import vmft.engine.jit.memory.WindowRules;
-import vmft.engine.jit.platform.NativeCall;
 import vmft.engine.jit.platform.NativeMemory;
 import vmft.engine.jit.platform.X86Assembler;
 import vmft.riscv64.HartState;
@@ -214,7 +213,6 @@ public final class JitEngine extends TranslatingEngine<HartState> implements Ris
     }
     if (tuning.generating) {
       checkProcessor(processorFlags());
-      NativeCall.bind();
     }
     return build(
         new AddressRange(ramBase, ramBytes),

@@ -1,9 +1,8 @@
 package vmft.store.linux;
 
-import com.sun.jna.Native;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Path;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 
 /** The space that a file takes on its disk. Java knows only its length, which counts holes. */
 public final class FileSpace {
@@ -15,27 +14,14 @@ public final class FileSpace {
 
   private static final int BLOCKS_OFFSET = 48;
   private static final int SECTOR_BYTES = 512;
-  private static final boolean AVAILABLE = register();
 
   private FileSpace() {}
-
-  private static boolean register() {
-    try {
-      Native.register(FileSpace.class, "c");
-      return true;
-    } catch (LinkageError e) { // the engine "interpreter" needs no native code
-      return false;
-    }
-  }
-
-  private static native int statx(int folder, String path, int flags, int mask, byte[] result);
 
   /** The length if the system does not say, and 0 for a missing file. */
   public static long bytesOf(Path file) {
     byte[] result = new byte[STATX_BYTES];
-    return AVAILABLE && statx(AT_FDCWD, file.toString(), 0, STATX_BLOCKS, result) == 0
-        ? SECTOR_BYTES
-            * ByteBuffer.wrap(result).order(ByteOrder.nativeOrder()).getLong(BLOCKS_OFFSET)
+    return Libc.STATX.call(AT_FDCWD, file.toString(), 0, STATX_BLOCKS, result) == 0
+        ? SECTOR_BYTES * Native.struct(result).getLong(BLOCKS_OFFSET)
         : file.toFile().length();
   }
 }

@@ -12,7 +12,6 @@ import vmft.engine.AnswerQueue;
 import vmft.engine.jit.Observer;
 import vmft.engine.jit.memory.Ram;
 import vmft.engine.jit.memory.WindowPool;
-import vmft.engine.jit.platform.NativeCall;
 import vmft.engine.jit.platform.NativeMemory;
 import vmft.engine.jit.platform.X86Assembler;
 import vmft.riscv64.RiscvBus;
@@ -67,7 +66,6 @@ class ExecutorTest {
   private final Executor executor;
 
   ExecutorTest() {
-    NativeCall.bind();
     hart.set(Hart.PRIVILEGE, Privilege.MACHINE);
     hart.set(Hart.PC, RAM);
     cache.add(spaces);

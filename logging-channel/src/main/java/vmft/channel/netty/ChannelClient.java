@@ -2,9 +2,11 @@ package vmft.channel.netty;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -40,12 +42,31 @@ public final class ChannelClient implements AutoCloseable {
   public LogChannel connect(
       HostAndPort replica, long term, Duration timeout, LogChannel.Listener listener)
       throws IOException {
+    return connect(replica, term, timeout, listener, /* mayStart= */ true);
+  }
+
+  /**
+   * @param mayStart false for a replica that has listened already, so that a refusal proves its end
+   */
+  LogChannel connect(
+      HostAndPort replica,
+      long term,
+      Duration timeout,
+      LogChannel.Listener listener,
+      boolean mayStart)
+      throws IOException {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
       Duration left = Duration.ofNanos(deadline - System.nanoTime());
       ChannelFuture attempt = connect(replica.toSocketAddress(), term, left, listener);
       if (attempt.awaitUninterruptibly().isSuccess()) {
         return channel;
+      }
+      if (!mayStart
+          && attempt.cause() instanceof ConnectException failure
+          && !(failure instanceof ConnectTimeoutException)) {
+        throw new IOException(
+            "no replica runs at %s (%s)".formatted(replica, Sockets.describe(failure)));
       }
       if (deadline - System.nanoTime() <= TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS)) {
         throw new IOException(

@@ -23,6 +23,7 @@ import vmft.channel.Frames;
 import vmft.channel.Message;
 import vmft.channel.Message.Refusal;
 import vmft.channel.MessageCodec.UnsupportedVersionException;
+import vmft.linux.LateProfiling;
 import vmft.log.MalformedDataException;
 import vmft.tls.Sockets;
 
@@ -102,6 +103,9 @@ public final class LogChannel {
     this.encoder = new Frames.Encoder(term);
     this.decoder = new Frames.Decoder(term);
     this.encrypted = connection.pipeline().get(SslHandler.class) != null;
+    if (encrypted) {
+      LateProfiling.end();
+    }
     this.peer = peer == null ? "a disconnected peer" : Sockets.format(peer);
     // When a write fails because the peer has died, what it sent before must still be read.
     connection.config().setAutoClose(false);

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -32,22 +31,23 @@ public final class RepeatedInquiry implements LogChannel.Listener {
   /** A new connection shows whether the replica still accepts one, and has a valid certificate. */
   private static final Duration MAX_AGE = Duration.ofMinutes(1);
 
-  /** Replicas of the fourth preview answer one question, and log a warning about the second. */
-  private static final Duration NOT_KEPT = Duration.ofMinutes(10);
-
   /**
    * @param lane the id of a thread that has a connection of its own; otherwise 0
    */
   private record Peer(HostAndPort replica, TlsSettings tls, long lane) {}
 
   private record Ask(
-      String subject, Duration patience, Duration silence, int maxBytes, String opener) {}
+      String subject,
+      Duration patience,
+      Duration silence,
+      int maxBytes,
+      String opener,
+      boolean mayStart) {}
 
   /** One wait for the next question. */
   private record Pause(RepeatedInquiry connection, long sinceNanos) {}
 
   private static final Map<Peer, Pause> UNUSED = new ConcurrentHashMap<>();
-  private static final Set<Peer> ANSWER_ONCE = ConcurrentHashMap.newKeySet();
   private static final ScheduledExecutorService TIMER =
       Executors.newSingleThreadScheduledExecutor(Daemon.threads("kept-connections"));
 
@@ -68,12 +68,12 @@ public final class RepeatedInquiry implements LogChannel.Listener {
   /**
    * Asks for a short text. The replica may get the question twice.
    *
-   * @param patience how long to retry the connection, and how long to wait for the answer
+   * @param patience how long to wait for the connection, unless it is refused, and for the answer
    * @throws IOException with one line if there is no answer
    */
   public static String ask(HostAndPort replica, TlsSettings tls, String subject, Duration patience)
       throws IOException {
-    Ask ask = new Ask(subject, patience, patience, Inquiry.MAX_TEXT_BYTES, null);
+    Ask ask = new Ask(subject, patience, patience, Inquiry.MAX_TEXT_BYTES, null, false);
     return new String(ask(new Peer(replica, tls, 0), ask), UTF_8);
   }
 
@@ -109,7 +109,7 @@ public final class RepeatedInquiry implements LogChannel.Listener {
       String opener)
       throws IOException {
     Peer peer = new Peer(replica, tls, Thread.currentThread().threadId());
-    return ask(peer, new Ask(subject, patience, silence, maxBytes, opener));
+    return ask(peer, new Ask(subject, patience, silence, maxBytes, opener, true));
   }
 
   private static byte[] ask(Peer peer, Ask ask) throws IOException {
@@ -122,8 +122,6 @@ public final class RepeatedInquiry implements LogChannel.Listener {
       if (!(e.getCause() instanceof ExecutionException)) {
         throw e; // it is silent, and the patience is used up
       }
-      ANSWER_ONCE.add(peer);
-      after(NOT_KEPT, () -> ANSWER_ONCE.remove(peer));
     }
     return new RepeatedInquiry(peer).ask(ask);
   }
@@ -134,7 +132,7 @@ public final class RepeatedInquiry implements LogChannel.Listener {
     boolean kept = false;
     try {
       if (channel == null) {
-        channel = client.connect(peer.replica, 0, ask.patience, this);
+        channel = client.connect(peer.replica, 0, ask.patience, this, ask.mayStart);
         if (ask.opener != null && ask.subject.length() > Frames.MAX_FIRST_PAYLOAD_BYTES / 2) {
           last = new Inquiry(OutputStream.nullOutputStream(), Inquiry.MAX_TEXT_BYTES);
           channel.send(new Question(ask.opener));
@@ -158,7 +156,6 @@ public final class RepeatedInquiry implements LogChannel.Listener {
   private boolean keep() {
     Pause pause = new Pause(this, System.nanoTime());
     if (pause.sinceNanos - createdNanos > MAX_AGE.toNanos()
-        || ANSWER_ONCE.contains(peer)
         || UNUSED.putIfAbsent(peer, pause) != null) {
       return false;
     }

@@ -6,7 +6,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import vmft.channel.Message;
 
 /** A listener that queues its events, so that tests can wait for them. */
@@ -53,13 +52,5 @@ final class Deposits implements LogChannel.Listener {
 
   void awaitWritable() throws Exception {
     writable.get(DEADLINE_SECONDS, TimeUnit.SECONDS);
-  }
-
-  static void await(BooleanSupplier condition, String what) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as(what).isLessThan(deadline);
-      Thread.onSpinWait();
-    }
   }
 }

@@ -253,4 +253,13 @@ class InquiryTest {
     assertThat(RepeatedInquiry.ask(replica, TlsSettings.LOCAL_ONLY, "nothing", PATIENCE))
         .isEqualTo("2");
   }
+
+  @Test
+  void repeatedQuestionDoesNotWaitForAReplicaThatHasEnded() {
+    server.close();
+
+    assertThatThrownBy(() ->
+            RepeatedInquiry.ask(replica, TlsSettings.LOCAL_ONLY, "nothing", Duration.ofDays(1)))
+        .hasMessageStartingWith("no replica runs at");
+  }
 }

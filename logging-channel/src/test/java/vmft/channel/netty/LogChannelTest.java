@@ -31,6 +31,7 @@ import vmft.channel.Message.Welcome;
 import vmft.core.Term;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
+import vmft.testing.Wait;
 import vmft.tls.Newcomers;
 import vmft.tls.TlsSettings;
 
@@ -140,7 +141,7 @@ class LogChannelTest {
 
     long frame = new Frames.Encoder(TERM).encode(HELLO).length;
     assertThat(backup.channel().bytesReceived()).isEqualTo(frame);
-    Deposits.await(() -> primary.bytesSent() == frame, "sent bytes counted");
+    Wait.until("sent bytes counted", () -> primary.bytesSent() == frame);
     assertThat(primary.queuedBytes()).isZero();
   }
 
@@ -208,7 +209,7 @@ class LogChannelTest {
       backup.deposits().message();
       backup.channel().pauseReading();
       backup.channel().send(ack(0));
-      Deposits.await(() -> backup.channel().queuedBytes() == 0, "reading is paused");
+      Wait.until("reading is paused", () -> backup.channel().queuedBytes() == 0);
       for (int i = 0; i < FEW; i++) {
         primary.getOutputStream().write(encoder.encode(ack(i)));
       }
@@ -217,7 +218,7 @@ class LogChannelTest {
       // These acknowledgements fail. What has arrived must not be lost with them.
       backup.channel().send(ack(1));
       backup.channel().send(ack(2));
-      Deposits.await(() -> backup.channel().queuedBytes() == 0, "writes have failed");
+      Wait.until("writes have failed", () -> backup.channel().queuedBytes() == 0);
       backup.channel().resumeReading();
 
       for (int i = 0; i < FEW; i++) {

@@ -69,9 +69,7 @@ final class ConsoleTarget implements AutoCloseable {
     List<HostAndPort> consoles = consoles(replicas);
     if (machine.live().console() == null && (machine.hasHosts() || consoles.isEmpty())) {
       throw VmftException.badInput(
-          machine.hasHosts()
-              ? "an older release runs %s; name its --console-listen address"
-              : "the console of %s is the terminal of its command; start that with --console-listen 127.0.0.1:0",
+          "the console of %s is the terminal of its command; start that with --console-listen 127.0.0.1:0",
           machine.name());
     }
     return new ConsoleTarget(machine.list().tls(), consoles, machine.checkup());

@@ -1,5 +1,6 @@
 package vmft.cli;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,6 +21,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
+import vmft.host.volume.ProvidedImage;
 import vmft.local.LocalMachine;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.ClientSettings;
@@ -33,10 +35,9 @@ import vmft.tls.Hosts;
 /** How commands open disks. */
 final class DiskClientOptions {
   @Mixin private TlsOptions tls;
-  @Mixin private OldTlsOptions oldTls;
 
   ClientSettings settings() {
-    return ClientSettings.defaults().withTls(oldTls.ofClient().orElseGet(tls::settings));
+    return ClientSettings.defaults().withTls(tls.settings());
   }
 
   /** Opens a disk to read from: an export, frozen if its server supports that, or a file. */
@@ -48,7 +49,19 @@ final class DiskClientOptions {
     return () ->
         NbdUri.looksLikeOne(disk)
             ? RemoteStore.openFrozen(NbdUri.parse(disk), settings().withContexts(contexts))
-            : FileStore.open(Path.of(disk), true);
+            : openWhole(Path.of(disk));
+  }
+
+  /** The copy of a file that is cut short would pass for a complete one. */
+  private static BlockStore openWhole(Path file) throws IOException {
+    BlockStore image = FileStore.open(file, true);
+    try {
+      ProvidedImage.requireRecordedSize(file, image);
+      return image;
+    } catch (VmftException e) {
+      image.close();
+      throw e;
+    }
   }
 
   /** Opens a disk to write to. */
@@ -134,7 +147,7 @@ final class DiskClientOptions {
       throw VmftException.badInput(
           Program.named("%s has no volume; to save its memory: ./vmft snapshot %1$s FILE"), word);
     }
-    ClientSettings settings = settings().withTls(oldTls.ofClient().orElse(listed.tls()));
+    ClientSettings settings = settings().withTls(listed.tls());
     NbdUri disk = offer.diskFor(live, "its address");
     return () -> RemoteStore.openFrozen(disk, settings.withContexts(contexts));
   }

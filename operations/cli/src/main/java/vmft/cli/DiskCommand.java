@@ -74,17 +74,6 @@ final class DiskCommand extends Subcommand {
     }
   }
 
-  /** The first releases had a format of their own for copy-on-write disks. */
-  @Command(name = "snapshot", hidden = true)
-  @SuppressWarnings("DoNotCallSuggester") // picocli calls it
-  int snapshot(@Parameters(index = "0") String base, @Parameters(index = "1") String file) {
-    throw VmftException.badInput(
-        "copy-on-write disks have the format qcow2; create one with: qemu-img create -f qcow2 -F"
-            + " raw"
-            + " -b %s %s (docs/reference/DISK.md shows how to serve it)",
-        base, file);
-  }
-
   @Command(
       name = "copy",
       description = {
@@ -203,8 +192,8 @@ final class DiskCommand extends Subcommand {
       description = {
         "Make a disk equal to another by copying only the blocks that differ.",
         "",
-        "Servers of vmft exchange digests instead of blocks. If the command is interrupted, run it"
-            + " again to copy the rest. FROM can be in use if vmft serves it; TO must not be."
+        "Servers of vmft exchange digests instead of blocks. FROM can be in use if vmft serves it; TO"
+            + " must not be. If an export was left incomplete, run the command again."
       },
       mixinStandardHelpOptions = true,
       footer = {
@@ -214,29 +203,47 @@ final class DiskCommand extends Subcommand {
       })
   int level(
       @Parameters(index = "0", paramLabel = "FROM", description = SOURCE) String from,
-      @Parameters(index = "1", paramLabel = "TO", description = DISK + " This disk is changed.")
+      @Parameters(
+              index = "1",
+              paramLabel = "TO",
+              description = DISK + " A file is replaced only when the copy is complete.")
           String to,
       @Mixin DiskClientOptions options) {
-    try (BlockStore source = options.openSource(from, BlockDigest.CONTEXTS);
-        BlockStore target = options.openTarget(to, BlockDigest.CONTEXTS);
-        DiskProgress progress = DiskProgress.on(err())) {
-      long start = System.nanoTime();
-      requireSameSize(from, source, to, target.bytes());
-      long copied;
-      try {
-        copied = DiskCopy.level(source, target, progress);
-      } catch (IOException e) {
-        throw explain(e, from, source, "%s is incomplete".formatted(to));
+    try (BlockStore source = options.openSource(from, BlockDigest.CONTEXTS)) {
+      if (NbdUri.looksLikeOne(to)
+          || !Files.exists(Path.of(to))
+          || !NewImage.isPossible(Path.of(to))) {
+        try (BlockStore target = options.openTarget(to, BlockDigest.CONTEXTS)) {
+          requireSameSize(from, source, to, target.bytes());
+          level(from, source, target, "%s is incomplete".formatted(to));
+        }
+      } else {
+        requireSameSize(from, source, to, Files.size(Path.of(to)));
+        try (NewImage target = Disks.open(() -> NewImage.create(Path.of(to), source.bytes()))) {
+          target.copyOld();
+          level(from, source, target.store(), "%s is unchanged".formatted(to));
+          target.finish();
+        }
       }
+      return ExitStatus.OK.code();
+    } catch (IOException e) {
+      throw new VmftException(Failure.FAILED, e.getMessage(), e);
+    }
+  }
+
+  private void level(String from, BlockStore source, BlockStore target, String outcome)
+      throws IOException {
+    try (DiskProgress progress = DiskProgress.on(err())) {
+      long start = System.nanoTime();
+      long copied = DiskCopy.level(source, target, progress);
       progress.close();
       say(
           "compared %s and copied %s that differed, in %.1f s",
           DiskProgress.size(source.bytes()),
           DiskProgress.size(copied),
           (System.nanoTime() - start) / 1e9);
-      return ExitStatus.OK.code();
     } catch (IOException e) {
-      throw new VmftException(Failure.FAILED, e.getMessage(), e);
+      throw explain(e, from, source, outcome);
     }
   }
 

@@ -11,8 +11,6 @@ import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.host.DiskService;
 import vmft.host.ExportArgument;
-import vmft.nbd.server.netty.ServerSettings;
-import vmft.tls.TlsSettings;
 
 /** Serves disks until the process ends. */
 @Command(
@@ -50,20 +48,13 @@ final class DiskServeCommand extends Subcommand {
   private List<ExportArgument> exports;
 
   @Mixin private TlsOptions tls;
-  @Mixin private OldTlsOptions oldTls;
   @Mixin private EventOptions events;
 
   @Override
   public Integer call() throws InterruptedException {
     EventSink sink = events.sink();
     events.watchStdin();
-    ServerSettings settings =
-        oldTls.admitsPlainClients()
-            ? ServerSettings.DEFAULT.withPlainClients()
-            : ServerSettings.DEFAULT;
-    TlsSettings serverTls = oldTls.ofServer().orElseGet(tls::settings);
-    try (DiskService server =
-        DiskService.start(exports, listen, tls.settings(), serverTls, settings, sink)) {
+    try (DiskService server = DiskService.start(exports, listen, tls.settings(), sink)) {
       Thread.currentThread().join();
       return ExitStatus.OK.code();
     } catch (IOException | IllegalArgumentException e) {

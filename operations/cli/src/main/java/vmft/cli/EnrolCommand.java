@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -15,6 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.channel.HostAndPort;
+import vmft.cli.terminal.Terminal;
 import vmft.control.HostNames;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
@@ -276,7 +278,12 @@ abstract class EnrolCommand extends Subcommand {
         description = "The host that has made the token.")
     private HostAndPort server;
 
-    @Parameters(index = "1", paramLabel = "TOKEN", description = "Proves each side to the other.")
+    @Parameters(
+        index = "1",
+        arity = "0..1",
+        paramLabel = "TOKEN",
+        description =
+            "Proves each side to the other (default: a line of the standard input, which other users cannot see).")
     private String token;
 
     @Override
@@ -286,7 +293,14 @@ abstract class EnrolCommand extends Subcommand {
 
     @Override
     void enrol(Enrolment enrolment) throws IOException, InterruptedException {
-      enrolment.join(peer(), Token.parse(token));
+      enrolment.join(peer(), Token.parse(token != null ? token : typedToken()));
+    }
+
+    private String typedToken() {
+      if (Terminal.isTerminal(0)) {
+        note("type the token of the invitation");
+      }
+      return Objects.requireNonNullElse(IO.readln(), "").strip();
     }
 
     @Override

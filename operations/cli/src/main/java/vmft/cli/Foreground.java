@@ -83,7 +83,6 @@ final class Foreground {
     boolean temporary = machine.state().orElseThrow().isTemporary();
     CleanStop.onSignals(signal -> requestEnd(hasServices ? 0 : SIGNALLED + signal));
     boolean bootsServices = hasServices && first.state() == MachineState.BOOTING;
-    hosts.giveHeadStart();
     // Only one process starts until it runs the machine. A second one would become its backup at
     // once: it would slow a boot down, and let a small guest end before its console is shown.
     hosts.admit(temporary || bootsServices ? 1 : Integer.MAX_VALUE);

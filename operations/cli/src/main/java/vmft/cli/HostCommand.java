@@ -58,12 +58,6 @@ final class HostCommand extends Subcommand {
               + " across restarts.")
   private Path directory = UserFolders.data(System.getenv()).resolve("arbiter");
 
-  @Option(
-      names = "--switch",
-      description =
-          "Keep the switches of machines that an older release has started with --publish.")
-  private boolean offersNetworks;
-
   @Option(names = "--witness", description = "Only vote: run no replicas, and publish no ports.")
   private boolean witness;
 
@@ -138,13 +132,13 @@ final class HostCommand extends Subcommand {
       }
       new HostService(
               directory,
-              offersNetworks,
               disks,
               diskPort,
               new Alarms(http, onEvent),
               witness,
               silenceLimit,
-              launcher)
+              launcher,
+              Optional.empty())
           .run(tls.settings(), events.sink());
     }
     return ExitStatus.OK.code();

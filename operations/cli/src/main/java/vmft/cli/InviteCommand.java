@@ -49,12 +49,13 @@ final class InviteCommand extends Subcommand {
     }
   }
 
+  /** The shell's own {@code echo} passes the token on, because every user can read arguments. */
   static String invitation(HostStart service, Hosts hosts, TimeSpan life) throws IOException {
-    return "Type this on each new host within %s. Keep it secret: it gives access to all machines.%n  %s host join %s %s"
+    return "Type this on each new host within %s. Keep it secret: it gives access to all machines.%n  echo %s | %s host join %s"
         .formatted(
             life,
+            new Invitations(service.certs()).create(life.duration()).text(),
             service.command(),
-            Ports.forInvitations(hosts),
-            new Invitations(service.certs()).create(life.duration()).text());
+            Ports.forInvitations(hosts));
   }
 }

@@ -15,7 +15,6 @@ public final class JavaCommand {
   /** The launcher passes its own, which are similar; see tools/launcher/jvm.options. */
   private static final String DEFAULT_OPTIONS =
       "-XX:+UseSerialGC -XX:-UsePerfData -XX:CompileThresholdScaling=2"
-          + " -Djna.platform.library.path=/usr/lib"
           + " --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow";
 
   private JavaCommand() {}

@@ -76,7 +76,7 @@ abstract class LifecycleCommand extends Subcommand {
     return ExitStatus.OK.code();
   }
 
-  private String changeAt(Registry registry, String machine)
+  final String changeAt(Registry registry, String machine)
       throws IOException, InterruptedException {
     return change(registry, machine, EventSink.human(System.err)::note);
   }
@@ -257,35 +257,11 @@ abstract class LifecycleCommand extends Subcommand {
             "%s has only its volume; repeat the command that has started it", machine.name());
       }
       machine.volume().noteOnChange().ifPresent(EventSink.human(System.err)::note);
-      return changeAtHostsOf(machine);
-    }
-  }
-
-  @Command(
-      name = "rollback",
-      description = {
-        "Return a machine's services to their previous version.",
-        "",
-        "That needs no boot, unless the last 'up' has booted the machine. The volume stays as it is."
-      })
-  static final class Rollback extends LifecycleCommand {
-    @Override
-    String change(Registry registry, String machine, Consumer<String> notes)
-        throws IOException, InterruptedException {
-      return new ServiceOperator(registry, machine, notes).rollBack()
-          ? UpCommand.awaitProtection(registry, machine, false, notes)
-          : machine + " has its previous version again.";
-    }
-
-    @Override
-    String onThisComputer(LocalMachine machine) throws InterruptedException {
-      if (machine.owner().filter(it -> it.kind() != Owner.Kind.DETACHED).isPresent()
-          || machine.state().isEmpty()) {
-        throw VmftException.badInput(
-            "%s is not detached; repeat the command that has started its previous version",
-            machine.name());
-      }
-      return changeAtHostsOf(machine);
+      return LocalHostsCommand.withHosts(
+          machine,
+          LocalHostOptions.of(machine),
+          machine.architecture(),
+          registry -> changeAt(registry, machine.name()));
     }
   }
 

@@ -2,10 +2,10 @@ package vmft.cli;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -66,15 +66,19 @@ final class LocalHostOptions {
   /**
    * @param more further options for the replica with this number
    */
+  LocalReplicas replicas(LocalMachine machine, Path logs, IntFunction<List<String>> more) {
+    return new LocalReplicas(
+        machine.name(),
+        it -> Stream.concat(typed.stream(), more.apply(it).stream()).toList(),
+        logs);
+  }
+
+  LocalReplicas replicas(LocalMachine machine) {
+    return replicas(machine, machine.logs(), _ -> List.of());
+  }
+
   EmbeddedHosts hosts(
-      LocalMachine machine, FolderLock lock, Path logs, IntFunction<List<String>> more) {
-    EmbeddedHosts.Launcher launcher =
-        (host, log, number) -> {
-          List<String> options = new ArrayList<>(typed);
-          options.addAll(more.apply(number));
-          return ReplicaOfHostCommand.launcher(options, Optional.of(host))
-              .start(machine.name(), log);
-        };
+      LocalMachine machine, FolderLock lock, Path logs, EmbeddedHosts.Launcher launcher) {
     return new EmbeddedHosts(
         machine,
         lock,
@@ -99,7 +103,9 @@ final class LocalHostOptions {
   /** Asks the hosts of a machine that does not run. They start no replica, and end again. */
   static MachineRecord inspect(LocalMachine machine) throws IOException, InterruptedException {
     FolderLock lock = machine.lock().orElseThrow(machine::isRunning);
-    try (EmbeddedHosts hosts = of(machine).hosts(machine, lock, machine.logs(), it -> List.of())) {
+    LocalHostOptions options = of(machine);
+    try (EmbeddedHosts hosts =
+        options.hosts(machine, lock, machine.logs(), options.replicas(machine))) {
       hosts.start(machine.state().orElseThrow(), Optional.empty());
       MachineRecord record = hosts.read();
       var unused = hosts.closeIfIdle();

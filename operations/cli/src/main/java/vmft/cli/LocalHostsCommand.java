@@ -23,6 +23,7 @@ import vmft.host.records.MachineRecord;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
+import vmft.machine.Architecture;
 
 /** The process that runs the hosts of a detached {@link LocalMachine}, until it is stopped. */
 @Command(
@@ -46,6 +47,12 @@ final class LocalHostsCommand extends Subcommand {
   @Option(names = "--option", description = "An option of ${vmft} host. Repeatable.")
   private List<String> options = List.of();
 
+  @Option(
+      names = "--starts",
+      paramLabel = "ARCH",
+      description = "Such a machine is about to start.")
+  private Architecture starts;
+
   @Override
   public Integer call() throws InterruptedException {
     LocalMachine machine = LocalMachine.named(ListedHosts.requireName(name));
@@ -62,9 +69,13 @@ final class LocalHostsCommand extends Subcommand {
 
   private void serve(LocalMachine machine, FolderLock lock)
       throws IOException, InterruptedException {
+    LocalHostOptions parsed = LocalHostOptions.parse(options);
+    LocalReplicas replicas = parsed.replicas(machine);
+    if (starts != null) {
+      replicas.expect(starts);
+    }
     try (HostedCommands commands = HostedCommands.serve(this::note);
-        EmbeddedHosts hosts =
-            LocalHostOptions.parse(options).hosts(machine, lock, machine.logs(), it -> List.of())) {
+        EmbeddedHosts hosts = parsed.hosts(machine, lock, machine.logs(), replicas)) {
       hosts.start(LocalMachine.State.STARTED, Optional.empty());
       machine.announce(Owner.Kind.DETACHED);
       hosts.admit(Integer.MAX_VALUE);
@@ -85,8 +96,20 @@ final class LocalHostsCommand extends Subcommand {
   static <T> T withHosts(
       LocalMachine machine, LocalHostOptions options, ListedHosts.Action<T> action)
       throws InterruptedException {
+    return withHosts(machine, options, Optional.empty(), action);
+  }
+
+  /**
+   * @param starts the machine's architecture, if the command is likely to start it
+   */
+  static <T> T withHosts(
+      LocalMachine machine,
+      LocalHostOptions options,
+      Optional<Architecture> starts,
+      ListedHosts.Action<T> action)
+      throws InterruptedException {
     try (FileChannel kept = machine.keepHosts()) {
-      awaitHosts(machine, options);
+      awaitHosts(machine, options, starts);
       MachineRecord record = LocalHostOptions.read(machine);
       return ListedHosts.with(LocalHostOptions.tlsAtData(record, machine), action);
     } catch (IOException e) {
@@ -94,7 +117,8 @@ final class LocalHostsCommand extends Subcommand {
     }
   }
 
-  private static void awaitHosts(LocalMachine machine, LocalHostOptions options)
+  private static void awaitHosts(
+      LocalMachine machine, LocalHostOptions options, Optional<Architecture> starts)
       throws IOException, InterruptedException {
     long deadline = deadline();
     Process started = null;
@@ -108,6 +132,7 @@ final class LocalHostsCommand extends Subcommand {
       if ((started == null || !started.isAlive()) && !machine.isLocked()) {
         List<String> arguments = new ArrayList<>(List.of("local-hosts"));
         options.typed().forEach(it -> arguments.add("--option=" + it));
+        starts.ifPresent(it -> arguments.add("--starts=" + it));
         arguments.addAll(List.of("--", machine.name()));
         started =
             JavaCommand.inBackground(JVM, arguments, EmbeddedHosts.startLog(machine.logs()))

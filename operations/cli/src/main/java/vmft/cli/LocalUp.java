@@ -85,7 +85,7 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
 
   /** Ends the services that another {@code up} runs if this one changes them, or else refuses. */
   private void replaceOther(LocalMachine machine) throws InterruptedException {
-    UpOptions.Order order = up.order(true);
+    UpOptions.Order order = up.order(true, update);
     UpRequest next =
         LocalHostsCommand.withHosts(
             machine,
@@ -111,7 +111,7 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
               "%s runs in the background, and its replicas keep their options. To change them, first: ./vmft stop %1$s"),
           machine.name());
     }
-    UpOptions.Order order = up.order(true);
+    UpOptions.Order order = up.order(true, update);
     if (!runs) {
       requireFreePorts(order);
     }
@@ -119,6 +119,7 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
         LocalHostsCommand.withHosts(
             machine,
             options,
+            Optional.of(architectureOf(machine, order)),
             registry -> {
               boolean isUpdate = describe(registry, machine, order);
               return up.awaitEnd(registry, update, isUpdate, up.command()::note);
@@ -144,9 +145,9 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
   private int inForeground(LocalMachine machine, FolderLock lock)
       throws IOException, InterruptedException {
     Path folder = logs.orElse(machine.logs());
-    try (EmbeddedHosts hosts =
-        LocalHostOptions.of(machine, up.command().spec)
-            .hosts(machine, lock, folder, this::replicaOptions)) {
+    LocalHostOptions options = LocalHostOptions.of(machine, up.command().spec);
+    LocalReplicas replicas = options.replicas(machine, folder, this::replicaOptions);
+    try (EmbeddedHosts hosts = options.hosts(machine, lock, folder, replicas)) {
       MachineOptions guest = up.machine();
       boolean temporary = !machine.keepsHosts() && up.keepsNothing();
       Optional<EmbeddedHosts.Image> image =
@@ -155,9 +156,10 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
                   .map(it -> new EmbeddedHosts.Image(it, FreePorts.next()))
               : Optional.empty();
       image.ifPresent(it -> guest.devices().useServer(it.uri()));
-      UpOptions.Order order = up.order(true);
+      UpOptions.Order order = up.order(true, update);
       if (!machine.hasReplicas()) {
         requireFreePorts(order);
+        replicas.expect(architectureOf(machine, order));
       }
       up.command()
           .note("Starting three hosts in this process. %s Logs go to %s".formatted(LIMIT, folder));
@@ -182,6 +184,15 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
       machine.announce(Owner.Kind.FOREGROUND);
       return new Foreground(machine, hosts, up.command().err()).run();
     }
+  }
+
+  private static Architecture architectureOf(LocalMachine machine, UpOptions.Order order) {
+    return order
+        .request()
+        .guest()
+        .map(Blueprint::architecture)
+        .or(machine::architecture)
+        .orElse(Architecture.RISCV64);
   }
 
   /** Where the first replica records; null for nowhere. */

@@ -99,7 +99,7 @@ public final class MachineOptions {
       names = "--arch",
       paramLabel = "riscv64|amd64",
       description =
-          "Architecture of the machine: with amd64, kv means kv-amd64 (default: that of the guest's kernel; for a new service, $VMFT_ARCH, or riscv64 unless an image needs amd64).")
+          "Architecture of the machine: with amd64, kv means kv-amd64 (default: that of the guest's kernel; for a new service, $VMFT_ARCH, or amd64 if it can be).")
   private Architecture wanted;
 
   @Option(
@@ -406,6 +406,9 @@ public final class MachineOptions {
 
   private MachineConfig config(boolean withOutsideDisk) {
     try {
+      if (memory != null && fileOptions.files().initrd() == null) {
+        folder().requireRoomForInitrd(memory, bootArguments());
+      }
       MachineConfig config =
           MachineConfig.DEFAULT
               .withCpu(cpu())

@@ -9,6 +9,7 @@ import vmft.core.DurableFile;
 import vmft.core.RawImage;
 import vmft.host.volume.ProvidedImage;
 import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.DiskCopy;
 import vmft.nbd.store.FileStore;
 
 /** An image that gets its name only once it is complete, so a failed backup keeps the last one. */
@@ -57,6 +58,13 @@ final class NewImage implements Closeable {
       Files.setOwner(unfinished, Files.getOwner(file));
     } catch (FileSystemException e) {
       // only root may give a file away
+    }
+  }
+
+  /** Gives this image the content of the one that it replaces, which has the same size. */
+  void copyOld() throws IOException {
+    if (old != null) {
+      DiskCopy.copy(old, store, DiskCopy.Progress.NONE);
     }
   }
 

@@ -31,8 +31,8 @@ public final class OptionGroups implements IHelpSectionRenderer {
       Disks: --volume --volume-from --disk --disk-reads --boot-entry --card-name
       Protection: --backups --durable --keep --keep-dead --silence-limit --max-silence --digest-every \
       --full-digest-each
-      Changes to an existing machine: --dry-run --update-order --new --discard-memory --discard-disk --no-durable \
-      --change-arch
+      Changes to an existing machine: --dry-run --service --replace --discard --update-order --keep-releases \
+      --new --discard-memory --discard-disk --no-durable --change-arch
       Console, log and messages: --interactive --console --console-listen --console-device \
       --trace --verbose --json --stop-with-stdin
       Kernel and board: --kernel --initrd --append --bios --dtb --entry --cpu --virtio --engine \

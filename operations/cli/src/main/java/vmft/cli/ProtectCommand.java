@@ -48,13 +48,6 @@ final class ProtectCommand extends Subcommand {
   private Path trace;
 
   @Option(
-      names = "--interactive",
-      hidden = true,
-      description = "Forward stdin to the console, as without this option.")
-  @SuppressWarnings("UnusedVariable") // scripts for earlier releases have it
-  private boolean interactive;
-
-  @Option(
       names = "--dir",
       paramLabel = "DIR",
       description = "Folder for logs; must be new or empty (default: in the machine's folder).")

@@ -7,7 +7,6 @@ import vmft.protocol.ProtocolSettings;
 
 /** How the two replicas of a machine watch each other. */
 final class ProtocolOptions {
-  /** Scripts for the first releases may ask for less. */
   private static final int MIN_SILENCE_MILLIS = 100;
 
   @Option(
@@ -46,19 +45,18 @@ final class ProtocolOptions {
   private int fullDigestEach;
 
   ProtocolSettings settings() {
-    Ranges.require("--silence-limit", silenceLimit, 60, 60_000);
+    Ranges.require("--silence-limit", silenceLimit, MIN_SILENCE_MILLIS, 60_000);
     Ranges.require("--digest-every", digestEvery, 0, Long.MAX_VALUE);
     Ranges.require("--full-digest-each", fullDigestEach, 0, Long.MAX_VALUE);
-    int limit = Math.max(MIN_SILENCE_MILLIS, silenceLimit);
     if (maxSilence != null) {
       Ranges.require("--max-silence", maxSilence, MIN_SILENCE_MILLIS, 60_000);
-      if (maxSilence < limit) {
+      if (maxSilence < silenceLimit) {
         throw VmftException.badInput(
             "--max-silence %d is below --silence-limit %d; raise it, or lower --silence-limit",
-            maxSilence, limit);
+            maxSilence, silenceLimit);
       }
     }
-    return ProtocolSettings.withSilenceLimit(limit)
+    return ProtocolSettings.withSilenceLimit(silenceLimit)
         .withSilenceCap(Duration.ofMillis(maxSilence == null ? 0 : maxSilence))
         .withDigests(digestEvery, fullDigestEach);
   }

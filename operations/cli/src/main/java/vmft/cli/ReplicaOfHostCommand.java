@@ -1,5 +1,6 @@
 package vmft.cli;
 
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,6 +15,8 @@ import vmft.host.Standby;
 import vmft.host.agent.Agent;
 import vmft.host.agent.CrashWatch;
 import vmft.host.agent.WarmUp;
+import vmft.linux.LateProfiling;
+import vmft.machine.Architecture;
 import vmft.protocol.ProtocolSettings;
 import vmft.replica.runtime.ProcessOutput;
 import vmft.run.MachineOffer.Services;
@@ -42,6 +45,12 @@ final class ReplicaOfHostCommand extends Subcommand {
       description = "Folder of its host on one computer.")
   private Path localHost;
 
+  @Option(
+      names = "--prepare-for",
+      paramLabel = "ARCH",
+      description = "Get ready for such a machine, and then read its host from stdin.")
+  private Architecture expected;
+
   /**
    * Starts replicas in sessions of their own, so that Ctrl-C ends only the service.
    *
@@ -50,14 +59,23 @@ final class ReplicaOfHostCommand extends Subcommand {
    */
   static HostService.Launcher launcher(List<String> options, Optional<Path> localHost) {
     return (machine, log) -> {
-      List<String> arguments =
-          new ArrayList<>(List.of("replica", "--machine=" + machine, "--console=/dev/null"));
+      List<String> arguments = new ArrayList<>(options);
       localHost.ifPresent(it -> arguments.add("--local-host=" + it));
-      arguments.addAll(options);
-      Process process = JavaCommand.inBackground(JavaCommand.REPLICA, arguments, log).start();
+      Process process = start(machine, arguments, log);
       new CrashWatch(log.getParent(), localHost).watch(process);
       return process;
     };
+  }
+
+  static Process start(String machine, List<String> options, Path log) throws IOException {
+    return JavaCommand.inBackground(JavaCommand.REPLICA, arguments(machine, options), log).start();
+  }
+
+  static List<String> arguments(String machine, List<String> options) {
+    List<String> arguments =
+        new ArrayList<>(List.of("replica", "--machine=" + machine, "--console=/dev/null"));
+    arguments.addAll(options);
+    return arguments;
   }
 
   /** The command line of a {@link Standby}. */
@@ -73,8 +91,18 @@ final class ReplicaOfHostCommand extends Subcommand {
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     TlsSettings.ignoreSystemAuthorities();
+    if (name != null) { // a standby process has time for C2
+      LateProfiling.begin();
+    }
+    if (expected != null) {
+      WarmUp.prepareFor(expected);
+      if (!awaitAssignment()) {
+        return ExitStatus.OK.code();
+      }
+      localHost = Path.of(new DataInputStream(System.in).readUTF());
+    }
     if (localHost != null) {
       own.machine().devices().useHostsIn(localHost);
     }
@@ -98,6 +126,10 @@ final class ReplicaOfHostCommand extends Subcommand {
   private boolean standBy(Registry registry) throws IOException, InterruptedException {
     WarmUp.run(registry, settings());
     println(Standby.READY);
+    return awaitAssignment();
+  }
+
+  private boolean awaitAssignment() throws IOException {
     Optional<Standby.Assignment> assignment = Standby.Assignment.read(System.in);
     if (assignment.isPresent()) {
       ProcessOutput.appendTo(assignment.get().log());

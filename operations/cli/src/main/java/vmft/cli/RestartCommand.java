@@ -17,7 +17,6 @@ import vmft.core.Program;
 import vmft.core.VmftException;
 import vmft.find.FoundMachine;
 import vmft.find.Machines;
-import vmft.host.commands.ListedRoute;
 import vmft.host.commands.ServiceOperator;
 import vmft.host.records.Blueprint;
 import vmft.mail.GuestCommand;
@@ -72,11 +71,9 @@ final class RestartCommand extends Subcommand {
       return ListedHosts.with(
           machine.list().tls(),
           registry -> {
-            // Only the new boot answers this, and it reports its services before that.
-            var unused =
-                GuestCommand.output(
-                    new ListedRoute(registry, machine.name()), List.of("machine", "true"));
-            new ServiceOperator(registry, machine.name(), this::note).awaitServices(false);
+            ServiceOperator services = new ServiceOperator(registry, machine.name(), this::note);
+            services.awaitGuest();
+            services.awaitServices(false);
             println(machine.name() + " has restarted.");
             return ExitStatus.OK.code();
           });

@@ -142,7 +142,8 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
 
   @Option(
       names = "--discard-writes",
-      description = "Run a disk as the guest in a copy, and delete that at the end.")
+      description =
+          "Run a disk as the guest, or the volume of --from, in a copy, and delete that at the end.")
   private boolean discardsWrites;
 
   private DigestSchedule digests;
@@ -157,7 +158,6 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
 
   @Override
   public Integer call() throws InterruptedException {
-
     if (from != null) {
       refuse(
           option -> ServiceOptions.isOne(option) || option.longestName().equals("--volume"),
@@ -171,7 +171,7 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
             own.machine().foreignDisk().get());
       }
       DiskGuest.prepare(own.machine(), this);
-    } else if (discardsWrites) {
+    } else if (discardsWrites && from == null) {
       throw VmftException.badInput(
           "--discard-writes needs a disk as the guest; with --disk, write FILE,mode=cow");
     }
@@ -445,9 +445,16 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
   }
 
   /** The guest changes a copy that has no name, so that the snapshot can be started again. */
-  private static DiskAttachment copyOfVolume(
-      Path snapshot, TraceHeader description, Machine machine) {
+  private DiskAttachment copyOfVolume(Path snapshot, TraceHeader description, Machine machine) {
     Path volume = SnapshotFile.volumeOf(snapshot);
+    if (!discardsWrites && Files.exists(volume)) {
+      machine.close();
+      throw VmftException.badInput(
+          Program.named(
+              "%s: run would drop the writes to its volume at the end. To keep them, use ./vmft up --volume-from %s; to drop them, add --discard-writes"),
+          snapshot,
+          volume);
+    }
     try (TraceFolder temporary = TraceFolder.of(null)) {
       long bytes =
           MachineConfig.parse(description.identity().configuration()).disk().orElseThrow().bytes();

@@ -34,6 +34,11 @@ record ServiceGuest(String images, boolean routed, VolumeSetting volume, List<St
         application.ports().stream().map(Application.Port::publication).toList());
   }
 
+  /** What is known of a guest whose release no option describes. */
+  static ServiceGuest withoutPorts(boolean routed) {
+    return new ServiceGuest("", routed, USUAL_VOLUME, List.of());
+  }
+
   /** Reads the guest in a folder. Returns empty if it has no services. */
   static Optional<ServiceGuest> in(Path folder) {
     if (!GuestFolder.isOne(folder)) {

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -28,6 +29,7 @@ import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.host.records.VolumeSetting;
 import vmft.machine.Architecture;
+import vmft.service.Amendment;
 import vmft.service.Application;
 import vmft.service.ArchitectureChoice;
 import vmft.service.Launch;
@@ -42,7 +44,7 @@ import vmft.service.guest.BuildCache;
 import vmft.service.guest.CopiedPrograms;
 import vmft.service.guest.Draft;
 import vmft.service.guest.GuestBuilder;
-import vmft.service.guest.Recipe;
+import vmft.service.guest.Release;
 
 /** An operator's own service: a folder with packages, a container image, or a Compose file. */
 final class ServiceOptions {
@@ -52,9 +54,9 @@ final class ServiceOptions {
    */
   static final String COMMAND = "What the service runs (default: the command of its image).";
 
-  /** The options that can change alone, besides --container. */
-  private static final Set<String> AMENDABLE =
-      Set.of("--env", "--env-file", "--user", "--workdir", "--refresh", "--update-order");
+  /** The options that cannot change one service of a Compose file. */
+  private static final String ONLY_FOR_SINGLE =
+      "--package|--copy|--update-order|--publish|--health-.*|--no-healthcheck";
 
   @Option(
       names = "--package",
@@ -183,21 +185,24 @@ final class ServiceOptions {
     return refresh;
   }
 
-  /** Whether the options change a part of a service that exists, and say nothing about the rest. */
-  boolean isAmendment() {
-    List<OptionSpec> typed = spec.commandLine().getParseResult().matchedOptions();
-    List<String> own =
-        typed.stream().filter(ServiceOptions::isOne).map(OptionSpec::longestName).toList();
-    if (container != null) { // with more, it describes the whole service
-      return command().isEmpty()
-          && own.size() == 1
-          && typed.stream()
-              .noneMatch(it ->
-                  MachineOptions.isSetting(it)
-                      || it.longestName().matches("--publish|--address|--volume"));
-    }
-    return command().isEmpty() && AMENDABLE.containsAll(own);
+  boolean hasFiles() {
+    return !files.isEmpty();
   }
+
+  /** Whether the options say enough for a new machine. */
+  boolean areWhole() {
+    return hasFiles()
+        || container != null
+        || (!command().isEmpty() && !(packages.isEmpty() && copies.isEmpty()));
+  }
+
+  /**
+   * The release that the options amend.
+   *
+   * @param service the one that they are about
+   * @param described the images as the machine's description names them
+   */
+  record Amended(Release release, String service, String described) {}
 
   /** Returns the folder of the guest. */
   Path build(
@@ -207,36 +212,40 @@ final class ServiceOptions {
       GuestBuilder.Defaults defaults)
       throws InterruptedException {
     return draft(
-        name, wanted, facts, Optional.empty(), (builder, draft) -> builder.build(draft, defaults));
+        name,
+        wanted,
+        facts,
+        Optional.empty(),
+        (builder, draft) -> builder.build(draft, defaults, true));
   }
 
   /**
    * Finds the images, and uses the result.
    *
-   * @param recipe of the running service, for an {@linkplain #isAmendment amendment}
+   * @param amended empty if the options describe all
    */
   <T> T draft(
       String name,
       Optional<Architecture> wanted,
       ArchitectureFacts.Inquiry facts,
-      Optional<Recipe> recipe,
+      Optional<Amended> amended,
       Use<T> use)
       throws InterruptedException {
     check(name);
-    Optional<Recipe> kept = recipe.filter(it -> container == null || it.container() != null);
     Path folder = UserFolders.cache(System.getenv()).resolve("services");
     Screen progress = new Screen(spec.commandLine().getErr());
+    Optional<Amendment> amendment = amended.map(it -> amendmentOf(it, progress));
     Application application =
-        kept.isPresent() ? amended(kept.get(), progress) : application(progress);
+        amendment
+            .map(it ->
+                it.applyTo(amended.get().release.application(), amended.get().service)
+                    .withSysctls(sysctls()))
+            .orElseGet(() -> application(progress));
+    Optional<GuestBuilder.Base> base = amendment.map(it -> baseOf(amended.get(), it, application));
     ArchitectureChoice choice = choose(name, wanted, facts.ask(), application);
     try (BuildCache cache = new BuildCache(folder, progress)) {
       GuestBuilder builder = new GuestBuilder(cache, progress);
-      T result =
-          use.apply(
-              builder,
-              kept.isPresent() && container == null && !refresh
-                  ? builder.draftLike(kept.get(), name, application, choice.processor())
-                  : builder.draft(name, application, choice, refresh, kept));
+      T result = use.apply(builder, builder.draft(name, application, choice, refresh, base));
       progress.finish();
       return result;
     } catch (IOException e) {
@@ -294,48 +303,80 @@ final class ServiceOptions {
   }
 
   Application application(Progress progress) {
+    return services(progress).withSysctls(sysctls());
+  }
+
+  private Map<String, String> sysctls() {
     Map<String, String> settings = new TreeMap<>();
     sysctls.stream()
         .map(it -> checked("--sysctl", it, Sysctls::parse))
         .forEach(it -> settings.put(it.getKey(), it.getValue()));
-    return services(progress).withSysctls(settings);
+    return settings;
   }
 
-  private Application amended(Recipe recipe, Progress progress) {
-    Application before = recipe.application();
-    Service old = before.service(Application.ONLY);
-    return Application.of(
-            container == null
-                ? old.source()
-                : new Service.Container(container, Path.of(""), "--container"),
-            launch(old.launch(), progress),
-            old.mounts(),
-            old.lifecycle().health(),
-            updateOrder == null ? old.lifecycle().startsFirst() : startsFirst())
-        .withSysctls(before.sysctls());
+  /** Refuses wrong options before a machine boots for them. */
+  void checkAmendment() {
+    var _ = List.of(amendment(true, _ -> {}), sysctls());
   }
 
-  private boolean startsFirst() {
-    return updateOrder != null && checked("--update-order", updateOrder, Lifecycle::isStartFirst);
+  private Amendment amendmentOf(Amended amended, Progress progress) {
+    Application old = amended.release.application();
+    for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
+      if (old.routed() && option.longestName().matches(ONLY_FOR_SINGLE)) {
+        refuse(
+            option.longestName()
+                + " cannot change a service of a Compose file; write it into that file");
+      }
+    }
+    Service service = old.service(amended.service);
+    boolean hasImage = packages.isEmpty() && service.source() instanceof Service.Container;
+    return amendment(hasImage || !service.lifecycle().health().command().isEmpty(), progress);
   }
 
-  /** Applies the options to what a service has so far. */
-  private Launch launch(Launch old, Progress progress) {
-    Map<String, String> environment = new TreeMap<>(old.environment());
-    environment.putAll(environment(progress));
-    return new Launch(
-        Optional.empty(),
-        old.command(),
-        environment,
-        Optional.ofNullable(user)
-            .map(it -> checked("--user", it, Launch::requireUser))
-            .or(old::user),
-        Optional.ofNullable(workdir)
-            .map(it -> checked("--workdir", it, Mount::requirePath))
-            .or(old::folder),
-        Optional.empty(),
-        old.init(),
-        false);
+  /** This host fetches only an image that the operator or the description names, and no guest. */
+  private GuestBuilder.Base baseOf(Amended amended, Amendment amendment, Application next) {
+    Application old = amended.release.application();
+    Service service = old.service(amended.service);
+    boolean hasOnlyTools = service.source().equals(new Service.Packages(List.of()));
+    if (refresh && amendment.source().isEmpty()) {
+      if (service.source() instanceof Service.Build) {
+        refuse("--refresh cannot build the image of %s; use --file".formatted(service.name()));
+      } else if (!amended.release.hasSourceIn(amended.described, service.name())) {
+        refuse("--refresh: the last update is incomplete; repeat --container or --package");
+      }
+    }
+    boolean renews = amendment.source().isPresent() || refresh || (hasOnlyTools && areWhole());
+    return new GuestBuilder.Base(
+        amended.release,
+        next.names().stream()
+            .filter(it -> renews && Amendment.isCopy(old.service(it), service))
+            .collect(Collectors.toSet()),
+        amendment.copies());
+  }
+
+  /**
+   * @param hasCheck whether the service may have a health check without the options
+   */
+  private Amendment amendment(boolean hasCheck, Progress progress) {
+    if (!profiles.isEmpty()) {
+      refuse("--profile needs a Compose file; name it with --file");
+    }
+    if (container != null && !packages.isEmpty()) {
+      refuse("choose one of --container and --package; to add files to an image, use --copy");
+    }
+    return new Amendment(
+        container != null
+            ? Optional.of(new Service.Container(container, Path.of(""), "--container"))
+            : Optional.<Service.Source>of(new Service.Packages(packages))
+                .filter(_ -> !packages.isEmpty()),
+        Optional.of(command()).filter(it -> !it.isEmpty()),
+        environment(progress),
+        Optional.ofNullable(user).map(it -> checked("--user", it, Launch::requireUser)),
+        Optional.ofNullable(workdir).map(it -> checked("--workdir", it, Mount::requirePath)),
+        copies(),
+        health.check(hasCheck || container != null),
+        Optional.ofNullable(updateOrder)
+            .map(it -> checked("--update-order", it, Lifecycle::isStartFirst)));
   }
 
   private Application services(Progress progress) {
@@ -360,39 +401,16 @@ final class ServiceOptions {
           TypedText.environment(),
           progress);
     }
-    if (!profiles.isEmpty()) {
-      refuse("--profile needs a Compose file; name it with --file");
-    }
-    if (container != null && !packages.isEmpty()) {
-      refuse("choose one of --container and --package; to add files to an image, use --copy");
-    }
-    if (container == null && packages.isEmpty() && copies.isEmpty()) {
+    if (container == null && packages.isEmpty() && copies.isEmpty() && profiles.isEmpty()) {
       refuse(
           Program.named(
-              "a service needs --package, --copy, --container or --file. To change one, repeat all its options; --env alone changes a single service that runs; to run a command in one: ./vmft exec"));
+              "a service needs --package, --copy, --container or --file. One option alone changes a machine that runs, or a stopped one with --detach; to run a command in one: ./vmft exec"));
     }
-    if (container == null && command().isEmpty()) {
+    if (!areWhole() && profiles.isEmpty()) {
       refuse(
           "the service needs a command at the end, as in: --package python3 --copy ./shop:/shop -- python3 /shop/app.py");
     }
-    Launch launch =
-        new Launch(
-            Optional.empty(),
-            Optional.of(command()).filter(it -> !it.isEmpty()),
-            Map.of(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            container == null,
-            false);
-    return Application.of(
-        container == null
-            ? new Service.Packages(packages)
-            : new Service.Container(container, Path.of(""), "--container"),
-        launch(launch, progress),
-        mounts(),
-        health.check(container != null),
-        startsFirst());
+    return amendment(false, progress).alone();
   }
 
   private Map<String, String> environment(Progress progress) {
@@ -414,11 +432,11 @@ final class ServiceOptions {
     return environment;
   }
 
-  private List<Mount> mounts() {
+  private List<Mount.Copy> copies() {
     VolumeSetting volume = spec.commandLine().getParseResult().matchedOptionValue("--volume", null);
     Set<String> taken =
         new HashSet<>(volume == null ? Set.of() : Set.of(Mount.requirePath(volume.path())));
-    List<Mount> mounts = new ArrayList<>();
+    List<Mount.Copy> mounts = new ArrayList<>();
     for (String copy : copies) {
       int colon = copy.lastIndexOf(":/");
       if (colon <= 0 || copy.matches(".*:r[ow]")) {
@@ -439,7 +457,9 @@ final class ServiceOptions {
             "--copy: %s is already the place of another copy or of the volume; choose a path inside or beside it"
                 .formatted(target));
       }
-      if (container == null && Path.of(command().get(0)).startsWith(target)) {
+      if (container == null
+          && !command().isEmpty()
+          && Path.of(command().get(0)).startsWith(target)) {
         checkProgram(source.resolve(Path.of(target).relativize(Path.of(command().get(0)))));
       }
       mounts.add(new Mount.Copy(target, source, Mount.nameOf(Application.ONLY + target)));

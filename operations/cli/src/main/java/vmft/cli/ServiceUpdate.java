@@ -8,47 +8,60 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import vmft.control.Registry;
 import vmft.core.Failure;
-import vmft.core.Program;
 import vmft.core.VmftException;
 import vmft.host.commands.RunningServices;
+import vmft.host.commands.RunningServices.Looks;
+import vmft.host.commands.ServiceOperator;
+import vmft.host.commands.UpdateWatch;
 import vmft.host.decisions.UpRequest;
+import vmft.host.decisions.UpdatePlan;
+import vmft.host.files.MachineFolder;
 import vmft.host.records.Blueprint;
+import vmft.host.records.BootWish;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Setting;
 import vmft.mail.GuestCommand;
+import vmft.mail.GuestReleases;
 import vmft.net.Publication;
 import vmft.service.Application;
+import vmft.service.ArchitectureChoice;
 import vmft.service.Names;
-import vmft.service.Service;
+import vmft.service.guest.DebianParts;
 import vmft.service.guest.Draft;
 import vmft.service.guest.GuestBuilder;
-import vmft.service.guest.Recipe;
+import vmft.service.guest.Release;
 import vmft.service.guest.Version;
 
 /**
- * The first half of {@code vmft up}. It updates the services of a running machine, or else builds
- * the guest that the second half boots.
+ * The first half of {@code vmft up}. It gives a machine with services its next release as the
+ * {@link UpdatePlan} says, or else builds the guest that the second half boots.
  */
 final class ServiceUpdate {
-  /** What an update leaves free for the services that run, unless that is a tenth of the volume. */
-  private static final long RESERVE_BYTES = 64 << 20;
-
   /** What is left for the second half. */
-  enum Result {
+  sealed interface Result {
     /** All of it. The machine has a guest, if the options describe one. */
-    BUILT,
-    /** The running services are as the options say. */
-    UNCHANGED,
-    /** They are so now, and work. */
-    UPDATED,
+    record Built() implements Result {}
+
+    /** The services have the release of the options. */
+    record Unchanged() implements Result {}
+
+    /** They have it now, and work. */
+    record Updated() implements Result {}
+
+    /** The release waits on the volume for a boot with this wish. */
+    record Staged(BootWish wish, long number, Looks looks) implements Result {}
+
     /** Nothing, after --dry-run. */
-    SHOWN
+    record Shown() implements Result {}
   }
 
   private final UpArguments up;
+  private final ReleaseOptions options;
   private final String name;
 
   /** The machine's arbiter, or empty if it has no hosts that run. */
@@ -56,12 +69,19 @@ final class ServiceUpdate {
 
   private final boolean local;
   private Optional<RunningServices> running = Optional.empty();
+  private boolean hasLooked;
 
-  /** The machine after an update that has begun. */
-  private Blueprint next;
+  /** Whether this command has booted the machine, and has not given it a release yet. */
+  private boolean holdsMachine;
+
+  private boolean hasStoppedAgain;
+
+  /** What an update changes in the description. */
+  private Looks looks;
 
   ServiceUpdate(UpArguments up, Optional<Registry> registry, boolean local) {
     this.up = up;
+    this.options = up.upOptions().release();
     this.name = up.name();
     this.registry = registry;
     this.local = local;
@@ -69,223 +89,267 @@ final class ServiceUpdate {
 
   Result run(ArchitectureFacts.Inquiry facts) throws InterruptedException {
     if (!up.service().areGiven()) {
-      return up.upOptions().isDry() ? showBoot(List.of()) : Result.BUILT;
+      return up.upOptions().isDry() ? showBoot(List.of()) : new Result.Built();
     }
-    Optional<Recipe> recipe = Optional.empty();
-    if (up.service().isAmendment()) {
-      var unused = facts.ask(); // waits for the hosts
-      findRunning();
-      recipe = running.flatMap(this::recipe);
+    try {
+      Optional<ServiceOptions.Amended> amended = Optional.empty();
+      if (!up.service().hasFiles() && !options.replaces()) {
+        up.service().checkAmendment();
+        var _ = facts.ask(); // waits for the hosts
+        findRunning();
+        if (running.isEmpty() && up.upOptions().isDry() && !up.service().areWhole()) {
+          return showBoot(List.of("its services"));
+        }
+        amended = amended();
+      }
+      boolean isAmendment = amended.isPresent();
+      Result result =
+          up.service()
+              .draft(
+                  up.machine().guest(),
+                  up.machine().wanted(),
+                  facts,
+                  amended,
+                  (builder, draft) -> use(builder, draft, isAmendment));
+      if (result instanceof Result.Updated) {
+        withGuest(() ->
+            new UpdateWatch(registry.orElseThrow(), name, up.notes())
+                .finish(running.orElseThrow().nextNumber(), looks));
+      }
+      return result;
+    } catch (VmftException | DebianParts.Explained e) {
+      if (holdsMachine) {
+        withGuest(() -> hasStoppedAgain = operator().stopAgain());
+      }
+      throw e;
     }
-    Result result =
-        up.service().draft(up.machine().guest(), up.machine().wanted(), facts, recipe, this::use);
-    if (result == Result.UPDATED) {
-      withGuest(() -> running.orElseThrow().finish(next));
-    }
-    return result;
+  }
+
+  /** Whether it has failed, and has stopped the machine that it had booted. */
+  boolean hasStoppedAgain() {
+    return hasStoppedAgain;
+  }
+
+  private ServiceOperator operator() {
+    return new ServiceOperator(registry.orElseThrow(), name, up.notes());
   }
 
   private void findRunning() throws InterruptedException {
-    if (running.isEmpty() && registry.isPresent() && !up.upOptions().discards()) {
-      boolean waits = !up.command().isGiven(UpOptions.NEW);
-      withGuest(() -> running = RunningServices.of(registry.get(), name, waits, up.notes()));
+    if (hasLooked || registry.isEmpty() || up.upOptions().discardsVolume()) {
+      return;
     }
+    hasLooked = true;
+    withGuest(() -> {
+      boolean anew = up.command().isGiven(UpOptions.NEW);
+      running = RunningServices.of(registry.get(), name, !anew, up.notes());
+      MachineRecord machine = registry.get().readMachine(name);
+      if (running.isEmpty() && mayWake(machine, anew)) {
+        up.machine().useNoGuest(ServiceGuest.withoutPorts(isRouted(machine)));
+        UpRequest settings = up.order(local).request();
+        if (!local) {
+          up.checkAtHosts(registry.get(), settings);
+        }
+        holdsMachine = machine.isOff();
+        operator().wake(settings, anew);
+        running = RunningServices.of(registry.get(), name, true, up.notes());
+      }
+    });
   }
 
-  /** The guest keeps it, so this host fetches only an image that the description names, too. */
-  private Optional<Recipe> recipe(RunningServices services) {
-    String described = services.blueprint().get(Setting.SERVICES).orElseThrow();
-    Optional<Recipe> recipe = services.state().recipe().flatMap(Recipe::parse);
-    if (up.service().refreshes()
-        && recipe
-            .filter(it -> !described.startsWith(Application.ONLY + "=" + it.source() + "@"))
-            .isPresent()) {
+  private static boolean isRouted(MachineRecord machine) {
+    return !machine.has(it -> it.serviceNames().equals(List.of(Application.ONLY)));
+  }
+
+  /** A guest that may not boot at all gives way to a new one with --new and --replace. */
+  private boolean mayWake(MachineRecord machine, boolean anew) {
+    boolean keepsGuest =
+        !up.command().isGiven(ArchitectureChoice.CHANGE_OPTION)
+            && !(anew && options.replaces())
+            && (isRouted(machine)
+                ? !options.replaces() || up.service().hasFiles()
+                : !up.service().hasFiles());
+    return machine.described().filter(it -> it.blueprint().hasServices()).isPresent()
+        && (machine.isOff() || machine.state() == MachineState.SAVED || anew)
+        && up.upOptions().detaches()
+        && !up.upOptions().isDry()
+        && keepsGuest;
+  }
+
+  private Optional<ServiceOptions.Amended> amended() {
+    Optional<Release> release = running.flatMap(it -> it.state().recipe()).flatMap(Release::parse);
+    if (release.isEmpty() && running.isPresent()) {
       throw VmftException.badInput(
-          "the last update of %s is incomplete; repeat all options of the service", name);
+          "%s does not know what its release was made of; repeat up with --file, or with all options and --replace",
+          name);
+    } else if (release.isEmpty()) {
+      if (options.service().isPresent()) {
+        throw VmftException.badInput(
+            "--service needs a machine with a Compose file that runs, or a stopped one and --detach");
+      }
+      return Optional.empty();
     }
-    return recipe;
-  }
-
-  private Result use(GuestBuilder builder, Draft draft) throws IOException, InterruptedException {
-    findRunning();
-    List<String> reasons = running.isPresent() ? reasonsToBoot(draft, running.get()) : List.of();
-    running.ifPresent(it -> nameDroppedOptions(draft, it));
-    if (running.isPresent() && reasons.isEmpty()) {
-      return update(builder, draft, running.get());
-    } else if (up.upOptions().isDry()) {
-      draft.requireImage();
-      return showBoot(running.isPresent() ? reasons : List.of("its services"));
-    }
-    up.machine().useGuest(builder.build(draft, GuestBuilder.Defaults.USUAL));
-    return Result.BUILT;
-  }
-
-  private void nameDroppedOptions(Draft draft, RunningServices services) {
-    if (!draft.application().routed() && !up.service().isAmendment()) {
-      services
-          .state()
-          .recipe()
-          .flatMap(Recipe::parse)
-          .map(it -> String.join(", ", it.missingIn(draft.application().service(Application.ONLY))))
-          .filter(it -> !it.isEmpty())
-          .ifPresent(it ->
-              up.notes()
-                  .accept(
-                      "WARNING: these options describe the whole service, so %s loses %s."
-                          .formatted(name, Names.printable(it))));
-    }
-  }
-
-  /** Returns the reasons for which the update needs a boot. It also sets {@link #next}. */
-  private List<String> reasonsToBoot(Draft draft, RunningServices services) throws IOException {
-    Blueprint present = services.blueprint();
-    ServiceGuest guest = ServiceGuest.of(draft.application());
-    up.machine().useNoGuest(guest);
-    if (up.upOptions().takesPortsOf(guest, up.network())) {
-      up.upOptions().keepAddressOf(present);
-    }
-    UpRequest request = up.order(local).request();
-    List<Setting> differences = new ArrayList<>(request.differences(present));
-    next = present;
-    if (present.usesGateways() && differences.remove(Setting.PUBLISH)) {
-      up.upOptions().refusePortsOf(services.registry().hosts());
-      next = present.with(Setting.PUBLISH, request.given().get(Setting.PUBLISH));
-    }
-    if (!draft.application().routed()
-        && draft.application().needsRoutes()
-        && next.ports().stream().anyMatch(it -> it.protocol() == Publication.Protocol.UDP)) {
+    Application application = release.get().application();
+    List<String> names = application.names();
+    String service = options.service().orElse(names.size() == 1 ? names.getFirst() : "");
+    if (!names.contains(service)) {
       throw VmftException.badInput(
-          "--update-order: the clients of a UDP port would stay with the old container; use stop-first");
+          "choose a service of %s with --service: %s. To replace them all, use --file or --replace",
+          name, String.join(", ", names));
     }
-    List<String> reasons =
-        new ArrayList<>(
-            draft.reasonsToBoot(services.state().bootFacts(), up.service().refreshes()));
-    differences.forEach(it -> reasons.add(it.option()));
-    if (up.machine().wanted().filter(it -> it != present.architecture()).isPresent()) {
-      reasons.add("--arch");
-    }
-    return reasons;
+    String described = running.get().blueprint().get(Setting.SERVICES).orElseThrow();
+    return Optional.of(new ServiceOptions.Amended(release.get(), service, described));
   }
 
-  private Result update(GuestBuilder builder, Draft draft, RunningServices services)
+  private Result use(GuestBuilder builder, Draft draft, boolean isAmendment)
       throws IOException, InterruptedException {
-    Version version = draft.version(services.state().numbers());
-    boolean isSame = services.state().digest().equals(Optional.of(version.digest()));
-    String changes = isSame ? "its services stay as they are" : changes(draft, version, services);
-    if (draft.hasOtherKernelThan(services.state().bootFacts())) {
-      up.notes()
-          .accept(
-              "%s keeps its kernel and runtime. To boot it with new ones, add --refresh."
-                  .formatted(name));
+    findRunning();
+    if (running.isEmpty()) {
+      return up.upOptions().isDry() ? showBoot(List.of()) : build(builder, draft, isAmendment);
+    }
+    RunningServices services = running.get();
+    GuestReleases.State state = services.state();
+    Version version = draft.version(state.numbers());
+    // The ports of an amended release come from the guest, so they must open nothing on the hosts.
+    UpRequest request =
+        request(
+            isAmendment
+                ? ServiceGuest.withoutPorts(draft.application().routed())
+                : ServiceGuest.of(draft.application()),
+            services.blueprint());
+    List<String> bootReasons = reasonsToBoot(draft, request, services);
+    List<String> guestReasons =
+        new ArrayList<>(draft.reasonsForNewGuest(state.bootFacts(), up.service().refreshes()));
+    if (up.machine().wanted().filter(it -> it != services.blueprint().architecture()).isPresent()) {
+      guestReasons.add("--arch");
     }
     Map<String, Path> missing = new LinkedHashMap<>();
     long bytes = 0;
-    for (String key : version.parts()) {
-      if (!services.state().parts().contains(key)) {
+    for (String key : guestReasons.isEmpty() ? version.parts() : List.<String>of()) {
+      if (!state.parts().contains(key)) {
         missing.put(key, builder.pack(draft, key));
         bytes += Files.size(missing.get(key));
       }
     }
-    requireRoom(services, bytes);
-    if (up.upOptions().isDry()) {
-      requireSafeOrder(draft, version, services);
-      up.command().println("%s would not boot: %s.".formatted(name, changes));
-      return Result.SHOWN;
-    } else if (isSame) {
-      up.notes().accept("%s needs no update: %s.".formatted(name, changes));
-      sendRuntime(builder, draft, services, 0);
-      services.describe(next.with(Setting.SERVICES, draft.imageNames()));
-      return Result.UNCHANGED;
-    }
-    sendRuntime(builder, draft, services, bytes);
-    requireSafeOrder(draft, version, services);
-    up.notes()
-        .accept("Updating %s with %,d kB of new files: %s.".formatted(name, bytes / 1000, changes));
-    byte[] tar = version.tar();
-    withGuest(() -> {
-      services.guest().guardFiles(services.state(), false).forEach(up.notes());
-      services.guest().expect(version.parts());
-      for (Map.Entry<String, Path> part : missing.entrySet()) {
-        services.guest().sendPart(part.getKey(), part.getValue());
-      }
-      services.begin(Optional.of(tar), next);
-    });
-    return Result.UPDATED;
+    UpdatePlan.Wish wish =
+        new UpdatePlan.Wish(
+            version.digest(),
+            Set.copyOf(version.parts()),
+            bytes,
+            bootReasons,
+            guestReasons,
+            request.differences(services.blueprint()).contains(Setting.VOLUME));
+    ReleaseDelivery delivery =
+        new ReleaseDelivery(builder, draft, version, missing, bytes, services);
+    UpdatePlan plan = UpdatePlan.of(name, wish, state);
+    return up.upOptions().isDry()
+        ? show(plan, delivery, bootReasons)
+        : carryOut(plan, delivery, isAmendment);
   }
 
-  /** The runtime of release 1.3 copies a container's files while that container writes them. */
-  private void requireSafeOrder(Draft draft, Version version, RunningServices services) {
-    Map<String, String> containers = services.state().containers();
-    for (Service service : draft.application().services()) {
-      String next = version.digestOf(service.name());
-      if (!services.state().keepsChanges()
-          && service.lifecycle().startsFirst()
-          && !containers.getOrDefault(service.name(), next).equals(next)) {
-        throw new VmftException(
-            Failure.FAILED,
-            Program.named(
-                    "%s keeps its services: its runtime is of release 1.3, and can lose files with the order start-first. Use stop-first, or boot a new runtime: ./vmft up with all options and --refresh, then ./vmft stop %1$s --power-off && ./vmft start %1$s")
-                .formatted(name));
-      }
-    }
-  }
-
-  /**
-   * @param otherBytes that the update needs on the volume; they come first
-   */
-  private void sendRuntime(
-      GuestBuilder builder, Draft draft, RunningServices services, long otherBytes)
+  private Result build(GuestBuilder builder, Draft draft, boolean isAmendment)
       throws IOException, InterruptedException {
-    Optional<Draft.NextRuntime> runtime = draft.runtimeFor(services.state().bootFacts());
-    if (runtime.isEmpty()) {
-      return;
-    }
-    String key = runtime.get().key();
-    Path part = builder.packRuntime(draft);
-    long bytes = otherBytes + Files.size(part) + Files.size(runtime.get().initramfs());
-    if (withReserve(services, bytes) > services.state().freeBytes()) {
-      up.notes().accept("WARNING: the volume of %s has no room for a new runtime.".formatted(name));
-      return;
-    }
-    withGuest(() -> {
-      services.guest().expect(List.of(key));
-      services.guest().sendPart(key, part);
-      services.guest().sendRuntime(key, runtime.get().digest(), runtime.get().initramfs());
-    });
+    Path guest = builder.build(draft, GuestBuilder.Defaults.USUAL, !isAmendment);
+    up.machine().useGuest(guest);
+    return new Result.Built();
   }
 
-  private static long withReserve(RunningServices services, long bytes) {
-    return bytes + (bytes == 0 ? 0 : Math.min(RESERVE_BYTES, services.state().volumeBytes() / 10));
+  private UpRequest request(ServiceGuest guest, Blueprint present) {
+    up.machine().useNoGuest(guest);
+    if (up.upOptions().takesPortsOf(guest, up.network())) {
+      up.upOptions().keepAddressOf(present);
+    }
+    return up.order(local).request();
   }
 
-  private static String changes(Draft draft, Version version, RunningServices services) {
-    Map<String, String> containers = new LinkedHashMap<>(services.state().containers());
-    List<String> changes = new ArrayList<>();
-    for (Service service : draft.application().services()) {
-      String old = containers.remove(service.name());
-      String title = draft.application().routed() ? service.name() : "its service";
-      if (old == null) {
-        changes.add(title + " is added");
-      } else if (!old.equals(version.digestOf(service.name()))) {
-        changes.add(
-            title
-                + (service.lifecycle().startsFirst()
-                    ? " gets a new container beside the old one"
-                    : " restarts"));
+  /** Returns the reasons for which the same guest has to boot. It also sets {@link #looks}. */
+  private List<String> reasonsToBoot(Draft draft, UpRequest request, RunningServices services) {
+    Blueprint present = services.blueprint();
+    List<Setting> differences = new ArrayList<>(request.differences(present));
+    Optional<String> ports = Optional.empty();
+    if (present.usesGateways() && differences.remove(Setting.PUBLISH)) {
+      up.upOptions().refusePortsOf(services.registry().hosts());
+      ports = Optional.of(request.given().get(Setting.PUBLISH));
+    }
+    looks = new Looks(ports, Optional.of(draft.imageNames()));
+    if (!draft.application().routed()
+        && draft.application().needsRoutes()
+        && looks.of(present).ports().stream()
+            .anyMatch(it -> it.protocol() == Publication.Protocol.UDP)) {
+      throw VmftException.badInput(
+          "--update-order: the clients of a UDP port would stay with the old container; use stop-first");
+    }
+    List<String> reasons = new ArrayList<>(differences.stream().map(Setting::option).toList());
+    if (draft.hasOtherSysctlsThan(services.state().bootFacts())) {
+      reasons.add("--sysctl");
+    }
+    return reasons;
+  }
+
+  private Result show(UpdatePlan plan, ReleaseDelivery delivery, List<String> bootReasons)
+      throws InterruptedException {
+    switch (plan) {
+      case UpdatePlan.Refuse refusal -> throw new VmftException(Failure.FAILED, refusal.why());
+      case UpdatePlan.Nothing _ when bootReasons.isEmpty() ->
+          up.command().println(name + " would not boot: its services stay as they are.");
+      case UpdatePlan.Nothing _ -> {
+        return showBoot(bootReasons);
+      }
+      case UpdatePlan.Update _ -> {
+        delivery.requireSafeOrder();
+        up.command().println("%s would not boot: %s.".formatted(name, delivery.containers()));
+        delivery.changes().forEach(it -> up.command().println("  " + it));
+      }
+      case UpdatePlan.Boot boot -> {
+        delivery.requireImages(boot);
+        return showBoot(boot.reasons());
       }
     }
-    containers.keySet().forEach(it -> changes.add(it + " is removed"));
-    return changes.isEmpty() ? "no service restarts" : String.join(", ", changes);
+    return new Result.Shown();
   }
 
-  private void requireRoom(RunningServices services, long bytes) {
-    long needed = withReserve(services, bytes);
-    if (needed > services.state().freeBytes()) {
-      throw new VmftException(
-          Failure.FAILED,
-          Program.named(
-                  "%s is unchanged: the update needs %,d MiB on its volume, which has %,d free. Make room with ./vmft exec, or add a larger --volume, which boots it")
-              .formatted(name, (needed >> 20) + 1, services.state().freeBytes() >> 20));
+  private Result carryOut(UpdatePlan plan, ReleaseDelivery delivery, boolean isAmendment)
+      throws IOException, InterruptedException {
+    RunningServices services = delivery.services();
+    GuestReleases.Next next = delivery.release(options.discards());
+    switch (plan) {
+      case UpdatePlan.Refuse refusal -> throw new VmftException(Failure.FAILED, refusal.why());
+      case UpdatePlan.Nothing _ -> {
+        up.notes().accept(name + " needs no update: its services stay as they are.");
+        withGuest(() -> delivery.sendRuntime(0));
+        services.describe(looks);
+        return new Result.Unchanged();
+      }
+      case UpdatePlan.Update update -> {
+        withGuest(() -> {
+          delivery.sendRuntime(delivery.bytes());
+          delivery.requireSafeOrder();
+          up.notes()
+              .accept(
+                  "Updating %s with %,d kB of new files: %s."
+                      .formatted(name, delivery.bytes() / 1000, delivery.containers()));
+          delivery.sendParts(update.dropped());
+          services.begin(next, looks);
+        });
+        holdsMachine = false;
+        return new Result.Updated();
+      }
+      case UpdatePlan.Boot boot -> {
+        if (boot.withNewGuest()) {
+          Result built = build(delivery.builder(), delivery.draft(), isAmendment);
+          if (!services.state().hasHistory()) {
+            return built;
+          }
+        }
+        BootWish wish = BootWish.staged(MachineFolder.newId());
+        withGuest(() -> {
+          if (!boot.withNewGuest()) {
+            delivery.sendRuntime(delivery.bytes());
+            delivery.sendParts(boot.dropped());
+          }
+          services.stage(next, looks, wish);
+        });
+        return new Result.Staged(wish, services.nextNumber(), looks);
+      }
     }
   }
 
@@ -320,7 +384,7 @@ final class ServiceUpdate {
                   : "%s would have to boot again to change %s. Its connections would close."
                       .formatted(name, reasons));
     });
-    return Result.SHOWN;
+    return new Result.Shown();
   }
 
   /** Whether the machine has those of the options that never need a boot. */

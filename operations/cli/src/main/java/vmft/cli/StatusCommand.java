@@ -25,7 +25,9 @@ import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
 import vmft.control.ThisHost;
 import vmft.core.Daemon;
+import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.VmftException;
 import vmft.find.FoundMachine;
 import vmft.find.ListedMachines;
 import vmft.find.Machines;
@@ -43,6 +45,7 @@ import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
 import vmft.host.records.HostRecord;
 import vmft.host.records.Setting;
+import vmft.host.records.TimeSpan;
 import vmft.json.Json;
 import vmft.mail.ServicesReport;
 import vmft.net.LoopbackPorts;
@@ -73,6 +76,18 @@ final class StatusCommand extends Subcommand {
   @Option(names = "--json", description = "Print what each replica reports, as JSON.")
   private boolean json;
 
+  @Option(
+      names = "--wait",
+      description =
+          "First wait until the machines are protected and their services work. Exit with 1 if they do not.")
+  private boolean waits;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      description = "How long --wait waits (default 5m).")
+  private TimeSpan timeout;
+
   @Mixin private TlsOptions tls;
 
   /** Lines about recent damage, by list of hosts and by machine. Each list is asked once. */
@@ -80,6 +95,22 @@ final class StatusCommand extends Subcommand {
 
   @Override
   public Integer call() throws InterruptedException {
+    if (timeout != null && !waits) {
+      throw VmftException.badInput("--timeout needs --wait");
+    }
+    Optional<String> obstacle =
+        waits
+            ? Readiness.await(
+                tls, name, timeout == null ? Readiness.USUAL_TIMEOUT : timeout.duration())
+            : Optional.empty();
+    int code = show();
+    if (obstacle.isPresent()) {
+      throw new VmftException(Failure.FAILED, obstacle.get());
+    }
+    return code;
+  }
+
+  private int show() throws InterruptedException {
     CompletableFuture<Optional<String>> doubt =
         CompletableFuture.supplyAsync(this::doubtAboutHost, it -> Daemon.start("identity", it));
     Machines.Selection found = tls.machines(this::note).select(name);

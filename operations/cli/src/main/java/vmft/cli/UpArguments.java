@@ -2,6 +2,8 @@ package vmft.cli;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -11,10 +13,16 @@ import vmft.control.ReplicaReport;
 import vmft.core.MachineId;
 import vmft.core.Program;
 import vmft.core.VmftException;
+import vmft.host.HostService;
+import vmft.host.commands.AddressCheck;
 import vmft.host.commands.Checkup;
 import vmft.host.commands.Outcome;
+import vmft.host.commands.RunningServices;
 import vmft.host.commands.ServiceOperator;
+import vmft.host.commands.UpdateWatch;
+import vmft.host.decisions.UpRequest;
 import vmft.host.files.Blueprints;
+import vmft.host.records.Setting;
 import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
 import vmft.net.LoopbackPorts;
@@ -49,7 +57,20 @@ record UpArguments(
     return upOptions.name(machine);
   }
 
-  private void checkChangeOfArchitecture() {
+  private void checkRelease() {
+    if (!service.areGiven()) {
+      command.refuse(
+          option -> option.longestName().matches("--service|--replace|--discard"),
+          " needs an option of a service, such as --container or --env");
+    }
+    if (service.hasFiles() || upOptions.release().replaces()) {
+      command.refuse(
+          option -> option.longestName().equals("--service"),
+          " cannot be combined with --file or --replace, which describe all services");
+    }
+    if (upOptions.release().kept().isPresent() && !upOptions.detaches()) {
+      throw VmftException.badInput(ReleaseOptions.KEEP + " needs --detach");
+    }
     if (command.isGiven(ArchitectureChoice.CHANGE_OPTION)) {
       if (machine.wanted().isEmpty()) {
         throw VmftException.badInput(
@@ -62,7 +83,7 @@ record UpArguments(
   }
 
   void checkForList() {
-    checkChangeOfArchitecture();
+    checkRelease();
     if (upOptions.detaches()) {
       command.refuse(
           option -> !isForHosts(option),
@@ -73,7 +94,7 @@ record UpArguments(
   }
 
   void checkForThisComputer() {
-    checkChangeOfArchitecture();
+    checkRelease();
     command.refuse(
         option ->
             option.longestName().equals("--bridge")
@@ -94,31 +115,71 @@ record UpArguments(
     return upOptions.order(machine, network, local, command::isGiven);
   }
 
+  /** The same, with what the first half of the command has left for a boot. */
+  UpOptions.Order order(boolean local, ServiceUpdate.Result update) {
+    UpOptions.Order order = order(local);
+    return update instanceof ServiceUpdate.Result.Staged staged
+        ? new UpOptions.Order(
+            order.request().with(Setting.WISH, staged.wish().word()), order.sources())
+        : order;
+  }
+
+  /** Refuses a request that the hosts of a list could not honour. Call it after {@link #order}. */
+  void checkAtHosts(Registry registry, UpRequest request) throws IOException, InterruptedException {
+    upOptions.refusePortsOf(registry.hosts());
+    if (upOptions.detaches()) {
+      HostService.requireRunning(registry.hosts());
+    }
+    AddressCheck.requireUsable(registry, name(), request);
+  }
+
   /**
    * Makes the machine's description at the arbiter fit the options; see {@link ServiceOperator#up}.
    */
   boolean describe(Registry registry, String name, UpOptions.Order order)
-      throws InterruptedException {
-    ServiceOperator operator = new ServiceOperator(registry, name, notes);
-    return operator.up(operator.makeWayFor(order.request(), order.sources()), order.sources());
+      throws IOException, InterruptedException {
+    return new ServiceOperator(registry, name, notes).up(order.request(), order.sources());
   }
 
   private ServiceUpdate.Result buildOrUpdate(LocalMachine local) throws InterruptedException {
     ArchitectureFacts.Inquiry facts = () -> ArchitectureFacts.of(local);
     boolean runs;
+    boolean wakes;
     try {
       runs =
           (service.areGiven() || upOptions.isDry())
               && (local.hasRunningHosts() || (local.keepsHosts() && local.hasReplicas()));
+      wakes =
+          !runs
+              && service.areGiven()
+              && upOptions.detaches()
+              && !upOptions.isDry()
+              && local.keepsHosts();
+      if (wakes) {
+        upOptions.adoptVolumeOf(local, Optional.empty());
+        local.volume().noteOnChange().ifPresent(command::note);
+      }
     } catch (IOException e) {
       throw local.failure(e);
     }
-    return runs
-        ? LocalHostsCommand.withHosts(
-            local,
-            LocalHostOptions.of(local),
-            registry -> new ServiceUpdate(this, Optional.of(registry), true).run(facts))
-        : new ServiceUpdate(this, Optional.empty(), true).run(facts);
+    if (!runs && !wakes) {
+      return new ServiceUpdate(this, Optional.empty(), true).run(facts);
+    }
+    List<ServiceUpdate> attempt = new ArrayList<>();
+    try {
+      return LocalHostsCommand.withHosts(
+          local,
+          runs ? LocalHostOptions.of(local) : LocalHostOptions.of(local, command.spec),
+          local.architecture().filter(_ -> wakes),
+          registry -> {
+            attempt.add(new ServiceUpdate(this, Optional.of(registry), true));
+            return attempt.getFirst().run(facts);
+          });
+    } finally {
+      if (attempt.stream().anyMatch(ServiceUpdate::hasStoppedAgain)) {
+        LocalHostsCommand.awaitEnd(local, local.owner());
+      }
+    }
   }
 
   /**
@@ -155,26 +216,45 @@ record UpArguments(
   /**
    * Returns one line, when the machine is protected and its services have started.
    *
-   * @param isReplaced whether it has booted with other services
+   * @param isReplaced whether it has booted with the release of this command's guest
    */
   String awaitEnd(
       Registry registry, ServiceUpdate.Result update, boolean isReplaced, Consumer<String> progress)
       throws IOException, InterruptedException {
-    if (update == ServiceUpdate.Result.UPDATED) {
-      return new Outcome(registry, name(), progress).protection();
-    }
-    String protection = UpCommand.awaitProtection(registry, name(), isReplaced, progress);
-    if (update == ServiceUpdate.Result.BUILT && machine.services().isPresent()) {
+    String protection =
+        switch (update) {
+          case ServiceUpdate.Result.Updated _ ->
+              new Outcome(registry, name(), progress).protection();
+          case ServiceUpdate.Result.Staged staged -> {
+            String line = new Outcome(registry, name(), progress).protection();
+            new UpdateWatch(registry, name(), progress).finish(staged.number(), staged.looks());
+            yield line;
+          }
+          default -> UpCommand.awaitProtection(registry, name(), isReplaced, progress);
+        };
+    if (update instanceof ServiceUpdate.Result.Built
+        && machine.services().isPresent()
+        && !isReplaced) {
       // A saved machine continues with its memory, whatever the command says.
       Checkup.of(registry, registry.read(name()), name())
           .holder()
           .map(ReplicaReport::services)
           .map(ServicesReport::version)
           .filter(it -> it.number() > 0)
-          .ifPresent(it ->
+          .ifPresent(_ ->
               progress.accept(
-                  "WARNING: %s keeps the services of its update %d. To replace them, repeat this command with all their options"
-                      .formatted(name(), it.number())));
+                  Program.named(
+                          "%s keeps the release that its volume has; see ./vmft releases %1$s")
+                      .formatted(name())));
+    }
+    if (upOptions.release().kept().isPresent()) {
+      RunningServices.of(registry, name(), true, progress)
+          .filter(it -> it.state().hasHistory())
+          .orElseThrow(() ->
+              VmftException.badInput(
+                  "%s: %s has no history of releases", ReleaseOptions.KEEP, name()))
+          .guest()
+          .keep(upOptions.release().kept().get());
     }
     return protection;
   }
@@ -185,6 +265,7 @@ record UpArguments(
         || MachineOptions.isFile(option)
         || ServiceOptions.isOne(option)
         || MachineOptions.belongsTo(UpOptions.class, option)
+        || MachineOptions.belongsTo(ReleaseOptions.class, option)
         || DETACHED.contains(option.longestName());
   }
 
@@ -204,9 +285,9 @@ record UpArguments(
     }
     LocalMachine local = LocalMachine.named(name());
     ServiceUpdate.Result update = buildOrUpdate(local);
-    if (update == ServiceUpdate.Result.SHOWN) {
+    if (update instanceof ServiceUpdate.Result.Shown) {
       return ExitStatus.OK.code();
-    } else if (update == ServiceUpdate.Result.UPDATED
+    } else if (update instanceof ServiceUpdate.Result.Updated
         && local
             .owner()
             .filter(it -> it.kind() == LocalMachine.Owner.Kind.FOREGROUND)

@@ -12,7 +12,6 @@ import vmft.control.ThisHost;
 import vmft.host.HostService;
 import vmft.host.adapters.RemoteCluster;
 import vmft.host.agent.Agent;
-import vmft.host.commands.AddressCheck;
 import vmft.host.commands.Outcome;
 import vmft.host.commands.ServiceOperator;
 import vmft.host.files.Blueprints;
@@ -20,6 +19,7 @@ import vmft.host.files.MachineFolder;
 import vmft.host.loops.Poll;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
+import vmft.host.records.MachineState;
 
 /** Describes a machine at the arbiter, and takes this host's steps for it unless it is detached. */
 @Command(
@@ -27,7 +27,7 @@ import vmft.host.records.Fleet;
     description = {
       "Run a machine that survives the loss of its host.",
       "",
-      "On a single computer, it starts three hosts there, in the background with --detach.",
+      "On one computer, it starts three hosts, in the background with --detach.",
       "",
       "In a cluster (${vmft} host init), type it once with --detach, on a host that has the guest."
           + " Without --detach, type it on every host that shall take part: the first runs the"
@@ -38,10 +38,10 @@ import vmft.host.records.Fleet;
       "",
       "Examples:",
       "  ${vmft} up kv",
-      "  ${vmft} up shop --arch amd64 --package python3 --copy ./shop:/shop \\",
+      "  ${vmft} up shop --package python3 --copy ./shop:/shop \\",
       "      --volume /data:1G --publish 8080:8000 -- python3 /shop/app.py",
-      "  ${vmft} up cache --arch amd64 --container redis:8 --publish 6379:6379",
-      "  ${vmft} up blog --arch amd64 --file compose.yaml --detach",
+      "  ${vmft} up cache --container redis:8 --publish 6379:6379",
+      "  ${vmft} up blog --file compose.yaml --detach",
       "  ${vmft} up my.qcow2 --memory 8G --address 192.168.1.50 --detach"
     })
 final class UpCommand extends Subcommand {
@@ -79,9 +79,9 @@ final class UpCommand extends Subcommand {
         new ServiceUpdate(up, Optional.of(registry), false)
             .run(() ->
                 ArchitectureFacts.of(ListedHosts.with(own.machine().tls(), this::read), name));
-    if (update == ServiceUpdate.Result.SHOWN) {
+    if (update instanceof ServiceUpdate.Result.Shown) {
       return ExitStatus.OK.code();
-    } else if (update == ServiceUpdate.Result.UPDATED
+    } else if (update instanceof ServiceUpdate.Result.Updated
         && !upOptions.detaches()
         && MachineFolder.of(registry.hosts(), name).isLocked()) {
       return up.endUpdated(); // this host has a replica already
@@ -94,12 +94,8 @@ final class UpCommand extends Subcommand {
         .isPresent()) {
       read(registry).machine(name).blueprint().ifPresent(upOptions::keepAddressOf);
     }
-    UpOptions.Order order = up.order(false);
-    upOptions.refusePortsOf(registry.hosts());
-    if (upOptions.detaches()) {
-      HostService.requireRunning(registry.hosts());
-    }
-    AddressCheck.requireUsable(registry, name, order.request());
+    UpOptions.Order order = up.order(false, update);
+    up.checkAtHosts(registry, order.request());
     order
         .request()
         .guest()
@@ -135,8 +131,15 @@ final class UpCommand extends Subcommand {
   static String awaitProtection(
       Registry registry, String name, boolean isUpdate, Consumer<String> notes)
       throws IOException, InterruptedException {
+    Fleet before = RemoteCluster.run(registry, notes, Poll::readAfterCommand);
+    boolean continues = !isUpdate && before.machine(name).state() == MachineState.SAVED;
     String protection = new Outcome(registry, name, notes).protection();
-    new ServiceOperator(registry, name, notes).awaitServices(isUpdate);
+    ServiceOperator services = new ServiceOperator(registry, name, notes);
+    if (continues) {
+      services.checkServices();
+    } else {
+      services.awaitServices(isUpdate);
+    }
     return protection;
   }
 }

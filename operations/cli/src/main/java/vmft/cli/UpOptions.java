@@ -21,6 +21,7 @@ import vmft.host.decisions.UpRequest;
 import vmft.host.files.Blueprints;
 import vmft.host.files.MachineFolder;
 import vmft.host.records.Blueprint;
+import vmft.host.records.BootWish;
 import vmft.host.records.SearchDomains;
 import vmft.host.records.Setting;
 import vmft.host.records.TimeSpan;
@@ -76,6 +77,8 @@ final class UpOptions {
   private List<Publication> ports = List.of();
 
   @Mixin private HostPortOption hostPorts;
+
+  @Mixin private ReleaseOptions release;
 
   @Option(
       names = "--address",
@@ -205,9 +208,13 @@ final class UpOptions {
     return isDry;
   }
 
-  /** Whether the options give up something, which only a boot does. */
-  boolean discards() {
-    return discardsMemory || !discardedDisks.isEmpty() || content != null || changesArchitecture;
+  ReleaseOptions release() {
+    return release;
+  }
+
+  /** Whether the options give up the volume, with its releases. */
+  boolean discardsVolume() {
+    return discardsDisk() || content != null;
   }
 
   /** Whether the options give up the disk of a machine that exists. */
@@ -353,12 +360,19 @@ final class UpOptions {
           Setting.APPEND, (key, typed) -> SearchDomains.add(typed, HostNetwork.searchDomains()));
     }
     if (machine.understands("base") && !isGiven.test(Setting.APPEND.option())) {
-      // If this guest boots, it ignores the updates on the volume, even those of an equal guest.
+      // If this guest of vmft 1.3 boots, it ignores the updates on the volume, even those of an
+      // equal guest.
       settings.merge(Setting.APPEND, " vmft.base=" + MachineFolder.newId(), String::concat);
     }
     String names = files.withDisk(null).map(Path::toAbsolutePath).text();
     Blueprint guest =
         new Blueprint(MachineFolder.newId(), List.of(), names, settings, given.keySet());
+    if (machine.understands("wish")) {
+      boolean isDescribed =
+          Stream.of("--package", "--copy", "--container", "--file").anyMatch(isGiven);
+      guest =
+          (isDescribed ? release.built(guest.life()) : BootWish.offered(guest.life())).in(guest);
+    }
     return order(given, Optional.of(guest), files.withDisk(diskImage), image, local, machine);
   }
 

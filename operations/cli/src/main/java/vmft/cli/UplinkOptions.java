@@ -20,7 +20,7 @@ import vmft.tls.TlsSettings;
 /** What connects a switch with the world. */
 final class UplinkOptions {
   @Option(
-      names = {"--nat", "--passt"},
+      names = "--nat",
       description =
           "Connect the guest to this host's network through a gateway, without root. The guest is"
               + " 10.0.2.15, its gateway 10.0.2.2, its name server 10.0.2.3.")

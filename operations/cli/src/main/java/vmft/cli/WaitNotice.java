@@ -26,7 +26,7 @@ final class WaitNotice {
    */
   private static final Map<String, String> ACTIVITIES =
       Map.of(
-          "up .*--detach .*|(start|rollback|recover) .*", "starting the machine",
+          "up .*--detach .*|(start|releases|rollback|recover) .*", "starting the machine",
           "stop .*", "stopping the machine",
           "failover .*|host drain .*", "moving replicas",
           "(snapshot|suspend) .*", "saving the machine",

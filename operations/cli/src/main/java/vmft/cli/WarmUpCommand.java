@@ -3,46 +3,49 @@ package vmft.cli;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import vmft.channel.HostAndPort;
-import vmft.core.Folders;
+import vmft.core.Daemon;
 import vmft.core.FreePorts;
+import vmft.core.UserFolders;
+import vmft.core.VmftException;
 import vmft.machine.Architecture;
-import vmft.net.netty.AttachedHost;
-import vmft.net.netty.SwitchServer;
-import vmft.packet.Ipv4Address;
-import vmft.packet.MacAddress;
 import vmft.setup.Engine;
-import vmft.tas.raft.ArbiterGroup;
-import vmft.tas.raft.ArbiterServer;
 import vmft.tls.CertificateAuthority;
-import vmft.tls.TlsSettings;
 
 /**
- * Runs a small guest, alone, under gdb and through a failover, so that the launcher can record
- * which classes vmft loads. Its class data archive makes starts and takeovers faster (see
- * tools/launcher/java.sh). All parts run in this process, because the JVM records only its own
- * classes.
+ * Does what users do, so that the JVM can record its AOT cache; see tools/launcher/java.sh. All
+ * parts run in this process, because the JVM records only itself.
  */
-@Command(name = "warm-up", hidden = true, description = "Load vmft's classes, for the launcher.")
+@Command(name = "warm-up", hidden = true, description = "Train Java's AOT cache, for the launcher.")
 final class WarmUpCommand implements Callable<Integer> {
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final String COMPOSE_FILE =
+      """
+      services:
+        web:
+          image: nginx
+          ports: ["8080:80"]
+          environment: {MODE: "${MODE:-fast}"}
+          volumes: [data:/data]
+          healthcheck: {test: [CMD, "true"], interval: 5s}
+      volumes: {data: {}}
+      """;
+
+  /** What a start seldom needs. Every class in the cache costs every start some microseconds. */
+  private static final Pattern RARE =
+      Pattern.compile("vmft/(debug|explore|inspect|api|library|cli/qemu|.*/(unicorn|verifier))/.*");
+
   private static final String GUEST = "hello";
   private static final List<String> GDB_PACKETS =
       List.of(
@@ -56,70 +59,57 @@ final class WarmUpCommand implements Callable<Integer> {
           "c",
           "D");
 
-  @Option(names = "--tls", description = "Connect as different hosts do. It takes seconds longer.")
-  private boolean encrypts;
-
-  @Option(
-      names = "--host",
-      paramLabel = "DIR",
-      description = "Also be a host, with its list there.")
-  private Path host;
-
-  private TlsSettings tls = TlsSettings.LOCAL_ONLY;
-
   @Override
   public Integer call() throws Exception {
-    Path folder = Files.createTempDirectory("vmft-warm-up");
-    if (encrypts) {
-      CertificateAuthority authority = CertificateAuthority.in(folder.resolve("certs"));
-      tls = TlsSettings.everywhere(authority.certify(List.of("warm-up")));
+    Path folder = UserFolders.data(System.getenv());
+    if (Files.exists(folder)) {
+      throw VmftException.badInput("expected a new folder in XDG_DATA_HOME, found %s", folder);
     }
-    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    try (SwitchServer ethernet = SwitchServer.start(anyPort, tls, Optional.empty())) {
-      ping(ethernet);
-      if (host != null) {
-        WarmUpHost.run(host, folder.resolve("host"));
+    Files.createDirectories(folder);
+    FutureTask<Void> encrypted = new FutureTask<>(() -> protectWithTls(folder));
+    Daemon.start("encrypted", encrypted);
+    Path file = Files.writeString(folder.resolve("compose.yaml"), COMPOSE_FILE);
+    run("config", "--file=" + file);
+    run("run", GUEST, "--json", "--console=/dev/null");
+    debug(folder);
+    // A host that cannot run amd64 still gets its cache.
+    Architecture usual =
+        Engine.obstacleTo(Architecture.AMD64).isEmpty() ? Architecture.AMD64 : Architecture.RISCV64;
+    new WarmUpMachine("plain", List.of())
+        .run(
+            "up kv --name=plain --arch=%s --volume=/data:16M --durable --publish=%d:80 --detach"
+                .formatted(usual, FreePorts.next()),
+            "status plain",
+            WarmUpMachine.STOP,
+            "start plain");
+    loadOtherClasses();
+    encrypted.get();
+    return ExitStatus.OK.code();
+  }
+
+  /** Connects as different hosts do. */
+  private static Void protectWithTls(Path folder) throws IOException, InterruptedException {
+    Path certs = CertificateAuthority.in(folder.resolve("certs")).certify(List.of("127.0.0.1"));
+    new WarmUpMachine("encrypted", List.of("--certs=" + certs))
+        .run("up kv --name=encrypted --detach", "failover encrypted");
+    return null;
+  }
+
+  /** Services and Linux need downloads, so their code is only loaded. */
+  private static void loadOtherClasses() throws IOException, ClassNotFoundException {
+    for (String entry : System.getProperty("java.class.path").split(":", -1)) {
+      if (Path.of(entry).getFileName().toString().matches("vmft-.*\\.jar")) {
+        try (JarFile jar = new JarFile(entry)) {
+          for (JarEntry file : Collections.list(jar.entries())) {
+            String name = file.getName();
+            if (name.matches("vmft/[^-]*\\.class") && !RARE.matcher(name).matches()) {
+              String type = name.substring(0, name.lastIndexOf('.')).replace('/', '.');
+              Class.forName(type, false, WarmUpCommand.class.getClassLoader());
+            }
+          }
+        }
       }
-      String group =
-          Stream.of("t1=", "t2=", "t3=")
-              .map(id -> id + freeAddress())
-              .collect(Collectors.joining(","));
-      List<ArbiterServer> arbiter = startArbiter(ArbiterGroup.parse(group), folder);
-      try {
-        return IntStream.of(
-                run("run", GUEST, "--json", "--console", folder.resolve("alone").toString()),
-                runAmd64(folder),
-                debug(folder),
-                failOver(group, HostAndPort.of(ethernet.address()).toString(), folder))
-            .max()
-            .orElseThrow();
-      } finally {
-        arbiter.forEach(ArbiterServer::close);
-      }
-    } finally {
-      Folders.delete(folder);
     }
-  }
-
-  private void ping(SwitchServer ethernet) throws IOException, InterruptedException {
-    try (AttachedHost one = attach(ethernet, 1);
-        AttachedHost two = attach(ethernet, 2)) {
-      one.stack().ping(two.stack().address(), TIMEOUT);
-    }
-  }
-
-  private AttachedHost attach(SwitchServer ethernet, int number)
-      throws IOException, InterruptedException {
-    MacAddress mac = new MacAddress(0x02_00_00_00_00_00L + number);
-    Ipv4Address address = Ipv4Address.parse("10.0.2." + number);
-    return AttachedHost.attach(ethernet.address(), tls, mac, address, TIMEOUT);
-  }
-
-  /** Runs the guest for amd64, if this host can. One that cannot still gets its archive. */
-  private static int runAmd64(Path folder) {
-    return Engine.obstacleTo(Architecture.AMD64).isPresent()
-        ? ExitStatus.OK.code()
-        : run("run", GUEST, "--arch", "amd64", "--console", folder.resolve("amd64").toString());
   }
 
   /** Sends what gdb sends to look at a guest, step it and let it run to its end. */
@@ -157,48 +147,7 @@ final class WarmUpCommand implements Callable<Integer> {
     } while (next >= 0 && next != '#');
   }
 
-  /** Ends the primary while the guest runs. */
-  private int failOver(String group, String ethernet, Path folder) throws Exception {
-    String address = freeAddress();
-    List<String> pair =
-        List.of(GUEST, "--tas", group, "--switch", ethernet, "--silence-limit", "60000");
-    FutureTask<Integer> backup = start(pair, "backup", "--listen", address, folder);
-    FutureTask<Integer> primary = start(pair, "primary", "--backup", address, folder);
-    Path console = folder.resolve("primary");
-    while (!primary.isDone() && !(Files.exists(console) && Files.size(console) > 0)) {
-      TimeUnit.MILLISECONDS.sleep(1);
-    }
-    if (!primary.cancel(true) && primary.get() != ExitStatus.OK.code()) {
-      backup.cancel(true); // it would wait for a primary for ever
-      return primary.get();
-    }
-    return backup.get();
-  }
-
-  private FutureTask<Integer> start(
-      List<String> pair, String role, String option, String address, Path folder) {
-    List<String> args = new ArrayList<>(List.of(role, option, address));
-    args.addAll(pair);
-    tls.folder().ifPresent(certs -> args.addAll(List.of("--certs", certs.toString())));
-    args.addAll(List.of("--console", folder.resolve(role).toString()));
-    FutureTask<Integer> replica = new FutureTask<>(() -> run(args.toArray(String[]::new)));
-    new Thread(replica, role).start();
-    return replica;
-  }
-
-  private static int run(String... args) {
+  static int run(String... args) {
     return Main.commandLineFor(args).execute(args);
-  }
-
-  private List<ArbiterServer> startArbiter(ArbiterGroup group, Path folder) throws IOException {
-    List<ArbiterServer> replicas = new ArrayList<>();
-    for (ArbiterGroup.Member member : group.members()) {
-      replicas.add(ArbiterServer.start(group, tls, member.id(), folder.resolve(member.id())));
-    }
-    return replicas;
-  }
-
-  static String freeAddress() {
-    return "127.0.0.1:" + FreePorts.next();
   }
 }

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -16,16 +15,13 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import vmft.core.FreePorts;
 import vmft.json.Json;
+import vmft.testing.Wait;
 
 /**
  * A user's folders on one computer, and the commands that the user types there. The commands are
  * processes of this release or of an earlier one.
  */
 final class Computer implements AutoCloseable {
-  /** Linux boots slowly on a busy computer. */
-  private static final Duration TIMEOUT = Duration.ofMinutes(4);
-
-  private static final long POLL_MILLIS = 50;
 
   /** The pause between two commands that ask the same. Each takes a core for a while. */
   private static final long COMMAND_POLL_MILLIS = 1000;
@@ -134,7 +130,7 @@ final class Computer implements AutoCloseable {
 
   /** Returns the process of the replica with this role. */
   ProcessHandle awaitProtected(String name, String role) throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    long deadline = System.nanoTime() + Wait.LIMIT.toNanos();
     while (true) {
       String status = run(0, "status --json " + name);
       for (JsonNode replica : Json.read(status, JsonNode.class).orElseThrow()) {
@@ -196,17 +192,16 @@ final class Computer implements AutoCloseable {
     }
 
     private Command await(Path file, String text) throws InterruptedException {
-      long deadline = System.nanoTime() + TIMEOUT.toNanos();
-      while (!read(file).contains(text) && process.isAlive() && System.nanoTime() < deadline) {
-        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-      }
+      Wait.until(
+          () -> text + " from " + transcript(),
+          () -> read(file).contains(text) || !process.isAlive());
       assertThat(read(file)).as(this::transcript).contains(text);
       return this;
     }
 
     /** Returns the standard output. */
     String awaitExit(int exitCode) throws InterruptedException {
-      assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+      assertThat(process.waitFor(Wait.LIMIT.toSeconds(), TimeUnit.SECONDS))
           .as(this::transcript)
           .isTrue();
       assertThat(process.exitValue()).as(this::transcript).isEqualTo(exitCode);

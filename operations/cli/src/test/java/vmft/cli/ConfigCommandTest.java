@@ -41,7 +41,7 @@ class ConfigCommandTest {
 
     String shown = config("--file " + file);
 
-    assertThat(shown).doesNotContain("hush").containsPattern("architecture: riscv64, \\w+");
+    assertThat(shown).doesNotContain("hush").containsPattern("architecture: amd64, \\w+");
     assertThat(shown.lines())
         .containsSubsequence(
             "memory: 768 MiB",

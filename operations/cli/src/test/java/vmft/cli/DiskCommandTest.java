@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 import vmft.core.Daemon;
 import vmft.nbd.server.Export;
@@ -71,6 +74,19 @@ final class DiskCommandTest {
   }
 
   @Test
+  void copyOfABackupThatIsCutShortIsRefused() throws Exception {
+    run(ExitStatus.OK, "disk", "copy", image.toString(), copy.toString());
+    Files.write(copy, new byte[1 << 20]);
+    Path second = folder.resolve("second.img");
+
+    for (String command : List.of("copy", "level")) {
+      assertThat(run(ExitStatus.USAGE, "disk", command, copy.toString(), second.toString()))
+          .contains("the complete copy had 3000000 bytes");
+    }
+    assertThat(second).doesNotExist();
+  }
+
+  @Test
   void backupGrowsWithItsDisk() throws Exception {
     for (int earlier : new int[] {0, 1_000_000}) {
       Files.write(copy, new byte[earlier]);
@@ -90,9 +106,11 @@ final class DiskCommandTest {
     assertThat(copy).hasBinaryContent(new byte[4_000_000]);
   }
 
-  @Test
-  void sourceThatDiesLeavesTheSmallerBackupAsItWas() throws Exception {
-    Files.write(copy, new byte[] {1, 2, 3});
+  @ParameterizedTest
+  @CsvSource({"copy, 3", "level, 3000000"})
+  void sourceThatDiesLeavesTheBackupAsItWas(String command, int bytes) throws Exception {
+    byte[] backup = Arrays.copyOf(new byte[] {1, 2, 3}, bytes);
+    Files.write(copy, backup);
     CompletableFuture<Void> reading = new CompletableFuture<>();
     CompletableFuture<Void> ended = new CompletableFuture<>();
     BlockStore file = FileStore.open(image, false);
@@ -122,7 +140,7 @@ final class DiskCommandTest {
       String uri = "nbd://127.0.0.1:%d/disk".formatted(server.address().getPort());
       CompletableFuture<Void> closed = reading.thenRunAsync(server::close, Daemon.executor("test"));
       try {
-        assertThat(run(ExitStatus.FAILED, "disk", "copy", uri, copy.toString()))
+        assertThat(run(ExitStatus.FAILED, "disk", command, uri, copy.toString()))
             .contains("connection to " + uri, copy + " is unchanged; repeat the command")
             .doesNotContain("frozen", "level");
       } finally {
@@ -131,7 +149,7 @@ final class DiskCommandTest {
         closed.join();
       }
     }
-    assertThat(copy).hasBinaryContent(new byte[] {1, 2, 3});
+    assertThat(copy).hasBinaryContent(backup);
     assertThat(folder.toFile().list()).containsOnly("disk.img", "copy.img");
   }
 

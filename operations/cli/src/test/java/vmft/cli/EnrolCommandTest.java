@@ -21,6 +21,7 @@ import vmft.channel.HostAndPort;
 import vmft.core.FreePorts;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
+import vmft.testing.Wait;
 import vmft.tls.Enrolment;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
@@ -45,7 +46,7 @@ class EnrolCommandTest {
   private static void kill(ProcessHandle service) {
     List<ProcessHandle> all = Stream.concat(Stream.of(service), service.descendants()).toList();
     all.forEach(ProcessHandle::destroyForcibly);
-    TestHosts.await(() -> all.stream().allMatch(it -> it.info().command().isEmpty()));
+    Wait.until(() -> all.stream().allMatch(it -> it.info().command().isEmpty()));
   }
 
   private Computer computer(String name) throws IOException {
@@ -60,15 +61,20 @@ class EnrolCommandTest {
   }
 
   private String awaitService(String name, String command) throws Exception {
-    Computer.Command typed = computer(name).start(command).awaitMessage("After a reboot");
+    return awaitService(computer(name).start(command));
+  }
+
+  private String awaitService(Computer.Command typed) throws Exception {
+    typed.awaitMessage("After a reboot");
     String process =
         SERVICE.matcher(Files.readString(typed.err())).results().findFirst().orElseThrow().group(1);
     services.add(ProcessHandle.of(Long.parseLong(process)).orElseThrow());
     return typed.awaitExit(0);
   }
 
+  /** Returns the printed command with its token as an argument. */
   private static String joinIn(String output) {
-    return output.substring(output.indexOf("host join")).strip();
+    return output.replaceFirst("(?s).*echo (\\w+) \\| .*(host join \\S+)\\s*", "$2 $1");
   }
 
   @Test
@@ -120,6 +126,19 @@ class EnrolCommandTest {
     assertThat(enrol("b", join)).contains("The hosts are a, b.");
     assertThat(awaitService("c", second)).contains("The hosts are a, b, debian.");
     computer("b").start(join + " --name other").awaitMessage("already the host b").awaitExit(2);
+  }
+
+  @Test
+  void printedCommandKeepsTheTokenOutOfTheListOfProcesses() throws Exception {
+    String invitation = enrol("a", "host init");
+    assertThat(invitation).containsPattern("echo \\w{78} \\| .*vmft host join [0-9.:]+\\s*$");
+    String[] words = joinIn(invitation).split(" ", -1);
+    String join = "host join %s --name b --address 127.0.0.12:%d".formatted(words[2], port);
+
+    computer("b").start(join).endInput().awaitMessage("copy the whole command").awaitExit(2);
+
+    assertThat(awaitService(computer("b").start(join).type(words[3] + "\r")))
+        .contains("The hosts are a, b.");
   }
 
   @Test

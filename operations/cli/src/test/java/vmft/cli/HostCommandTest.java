@@ -16,6 +16,7 @@ import vmft.control.Registry;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
 import vmft.tas.TestAndSet;
+import vmft.testing.Wait;
 import vmft.tls.Hosts;
 
 @Timeout(300)
@@ -32,17 +33,17 @@ final class HostCommandTest {
       CompletableFuture<Integer> a = hosts.startHost("a");
       Records.Write first =
           records.records().claim(MachineRecord.unknown("m"), "first", Records.Reliance.NOTHING);
-      TestHosts.await(() -> records.attempt(first, Registry.TIMEOUT) == TestAndSet.Verdict.WON);
-      TestHosts.await(() -> voters(records) == 3);
+      Wait.until(() -> records.attempt(first, Registry.TIMEOUT) == TestAndSet.Verdict.WON);
+      Wait.until(() -> voters(records) == 3);
       String certs = hosts.certs("b").toString();
       assertThat(TestHosts.run(List.of("host", "remove", "nobody", "--certs", certs))).isEqualTo(2);
-      TestHosts.await( // a host that has just joined may not know it yet, and then joins again
+      Wait.until( // a host that has just joined may not know it yet, and then joins again
           () -> {
             TestHosts.run(List.of("host", "remove", "c", "--certs", certs));
             return c.isDone();
           });
       assertThat(c).isCompletedWithValue(0);
-      TestHosts.await(() -> Hosts.read(hosts.certs("a")).orElseThrow().members().size() == 2);
+      Wait.until(() -> Hosts.read(hosts.certs("a")).orElseThrow().members().size() == 2);
       assertThat(a).isNotDone();
       assertThat(records.read("m").machine("m").holder().replica()).isEqualTo("first");
     }

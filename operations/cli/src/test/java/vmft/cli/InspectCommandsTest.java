@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -42,6 +41,7 @@ import vmft.packet.UdpDatagram;
 import vmft.replay.DigestSchedule;
 import vmft.setup.TestGuests;
 import vmft.trace.TraceHeader;
+import vmft.trace.TraceReader;
 
 /** The commands that read traces, as users type them. */
 class InspectCommandsTest {
@@ -201,9 +201,13 @@ class InspectCommandsTest {
 
   @Test
   void reportsDamagedFile() throws IOException {
+    int inFirstBlock;
+    try (TraceReader reader = TraceReader.open(trace())) {
+      inFirstBlock = Math.toIntExact(reader.blocks().getFirst().offset()) + 20;
+    }
     Path damaged =
         changed(bytes -> {
-          bytes[indexOfFirstBlock(bytes) + 60] ^= 8;
+          bytes[inFirstBlock] ^= 8;
           return bytes;
         });
     for (String command : List.of("dump", "stats", "report")) {
@@ -314,9 +318,5 @@ class InspectCommandsTest {
         new MachineIdentity(
             new Term("demo", 1), sha256, MachineConfig.DEFAULT.canonicalText(), engine, 0);
     return new TraceHeader("test", identity, TraceHeader.Role.UNPROTECTED, 0, kernel);
-  }
-
-  private static int indexOfFirstBlock(byte[] bytes) {
-    return new String(bytes, StandardCharsets.ISO_8859_1).indexOf("kv.elf");
   }
 }

@@ -23,7 +23,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -66,6 +65,7 @@ import vmft.run.Tracing;
 import vmft.setup.Engine;
 import vmft.setup.TestGuests;
 import vmft.tas.TestAndSet;
+import vmft.testing.Wait;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Newcomers;
 import vmft.tls.TlsSettings;
@@ -102,9 +102,9 @@ class JoinedMachineTest {
         Machine copy = new Machine(CONFIG, loaded, TestGuests.ENGINE);
         Tracing tracing = new Tracing(trace, event -> {});
         RunningReplica live = start(machine)) {
-      await(() -> liveConsole.text().equals("echo: type\n"));
+      Wait.until(() -> liveConsole.text().equals("echo: type\n"));
       type(live, "before\n");
-      await(() -> liveConsole.text().contains("1: before"));
+      Wait.until(() -> liveConsole.text().contains("1: before"));
       live.acceptBackup(identity(loaded, machine), ANY_PORT, TlsSettings.LOCAL_ONLY, this::claimer);
 
       Tracing.Origin origin = tracing.fromRunningMachine(image.toString());
@@ -113,13 +113,13 @@ class JoinedMachineTest {
       try (RunningReplica backup =
           RunningReplica.join(
               parts, live.address(), false, Duration.ofSeconds(20), origin::begin, origin::save)) {
-        await(() -> live.status().isProtected() && backup.status().isProtected());
+        Wait.until(() -> live.status().isProtected() && backup.status().isProtected());
         type(live, "protected\n");
-        await(() -> liveConsole.text().contains("2: protected"));
+        Wait.until(() -> liveConsole.text().contains("2: protected"));
         live.close();
-        await(() -> backup.status().state() == ReplicaState.UNPROTECTED);
+        Wait.until(() -> backup.status().state() == ReplicaState.UNPROTECTED);
         type(backup, "after\n");
-        await(() -> backupConsole.text().contains("3: after"));
+        Wait.until(() -> backupConsole.text().contains("3: after"));
         assertThat(backupConsole.text()).contains("1: before").contains("2: protected");
         backup.input(new Input.Operator(Command.POWER_OFF));
         backup.awaitEnd();
@@ -157,7 +157,7 @@ class JoinedMachineTest {
               Duration.ofSeconds(20),
               identity -> entry -> {},
               null)) {
-        await(() -> live.status().isProtected() && backup.status().isProtected());
+        Wait.until(() -> live.status().isProtected() && backup.status().isProtected());
         debugger.serve(live, machine, Engine.of(identity(loaded, machine).engine()), entries -> {});
         CompletableFuture<String> gdb =
             CompletableFuture.supplyAsync(
@@ -172,11 +172,11 @@ class JoinedMachineTest {
                             "set var $a0 = 1234",
                             "detach")),
                 Daemon.executor("test"));
-        await(debugger::looks);
+        Wait.until(debugger::looks);
         type(live, "looked at\n");
-        await(() -> liveConsole.text().contains("1: looked at"));
+        Wait.until(() -> liveConsole.text().contains("1: looked at"));
         type(live, "still running\n");
-        await(() -> liveConsole.text().contains("2: still running"));
+        Wait.until(() -> liveConsole.text().contains("2: still running"));
         assertThat(gdb.get(30, TimeUnit.SECONDS))
             .containsPattern("Breakpoint 1, .* in uart_put")
             .contains("Could not write register");
@@ -207,7 +207,7 @@ class JoinedMachineTest {
               Duration.ofSeconds(20),
               identity -> entry -> {},
               null)) {
-        await(() -> live.status().isProtected() && backup.status().isProtected());
+        Wait.until(() -> live.status().isProtected() && backup.status().isProtected());
         HostAndPort partner = live.partnerAddress();
         for (RunningReplica replica : List.of(live, backup)) {
           forgeHeartbeats(replica.address());
@@ -218,9 +218,9 @@ class JoinedMachineTest {
         assertThat(live.status().isProtected() && backup.status().isProtected()).isTrue();
 
         live.close();
-        await(() -> backup.status().state() == ReplicaState.UNPROTECTED);
+        Wait.until(() -> backup.status().state() == ReplicaState.UNPROTECTED);
         type(backup, "after\n");
-        await(() -> backupConsole.text().contains("1: after"));
+        Wait.until(() -> backupConsole.text().contains("1: after"));
       }
     }
   }
@@ -241,7 +241,7 @@ class JoinedMachineTest {
             .endsWith("arbiter: primary has 'others', backup has 'flags'");
       }
       try (RunningReplica primary = startPrimary(loaded, machine, "flags", backup)) {
-        await(() -> primary.status().isProtected() && backup.status().isProtected());
+        Wait.until(() -> primary.status().isProtected() && backup.status().isProtected());
       }
     }
   }
@@ -275,15 +275,15 @@ class JoinedMachineTest {
               Duration.ofSeconds(20),
               identity -> entry -> {},
               null)) {
-        await(() -> live.status().isProtected() && backup.status().isProtected());
-        await(() -> backup.address().equals(live.partnerAddress()));
+        Wait.until(() -> live.status().isProtected() && backup.status().isProtected());
+        Wait.until(() -> backup.address().equals(live.partnerAddress()));
 
         assertThat(live.suspend((at, snapshot) -> true).get(20, TimeUnit.SECONDS))
             .get()
             .asString()
             .contains("backup");
         assertThat(live.change(LiveReplica::unprotect).get(20, TimeUnit.SECONDS)).isEmpty();
-        await(() -> live.status().state() == ReplicaState.UNPROTECTED);
+        Wait.until(() -> live.status().state() == ReplicaState.UNPROTECTED);
         assertThat(live.status().protectionOff()).isTrue();
       }
     }
@@ -330,9 +330,9 @@ class JoinedMachineTest {
           new Heartbeat(new Term("test", 1), Heartbeat.Sender.BACKUP, 1_000_000),
           live.address().toSocketAddress(),
           null);
-      await(() -> live.partnerAddress() != null);
+      Wait.until(() -> live.partnerAddress() != null);
     }
-    await(() -> live.status().state() == ReplicaState.UNPROTECTED);
+    Wait.until(() -> live.status().state() == ReplicaState.UNPROTECTED);
   }
 
   private static TlsSettings certificate(Path authority) throws IOException {
@@ -412,7 +412,7 @@ class JoinedMachineTest {
         for (int turn = 0; turn < 10; turn++) {
           Set<ReplicaStatus> seen = Collections.newSetFromMap(new IdentityHashMap<>());
           seen.add(replica.status()); // each turn publishes a new one, even with equal values
-          await(() -> !seen.contains(replica.status()));
+          Wait.until(() -> !seen.contains(replica.status()));
         }
       } finally {
         flood.set(false);
@@ -465,14 +465,6 @@ class JoinedMachineTest {
     }
   }
 
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("deadline").isLessThan(end);
-      TimeUnit.MILLISECONDS.sleep(5);
-    }
-  }
-
   private static final class Console implements GuestConsole {
     private final ConsoleHistory history = new ConsoleHistory();
 
@@ -519,7 +511,7 @@ class JoinedMachineTest {
 
     @Override
     public CompletionStage<Optional<List<Winner>>> winners(
-        String from, String end, int expected, Duration timeout) {
+        String from, String end, Duration timeout) {
       throw new AssertionError("only a replica with a name reads");
     }
 

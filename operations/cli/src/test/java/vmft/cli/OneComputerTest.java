@@ -44,7 +44,7 @@ class OneComputerTest {
   void durableServiceKeepsItsDataThroughEveryKillAndStop() throws Exception {
     Files.writeString(Files.createDirectory(folder.resolve("www")).resolve("index.html"), "hello");
     int port = FreePorts.next();
-    String typed = "web --arch amd64 --copy www:/www";
+    String typed = "web --copy www:/www";
     String service = typed + " --env TOKEN=hush-hush --memory 192";
     String up = fromTutorial("up").replace(typed, service).replace("8080", "" + port);
     assertThat(computer.run(0, up)).contains("web is PROTECTED", "127.0.0.1:" + port);
@@ -93,6 +93,7 @@ class OneComputerTest {
     assertThat(get(port, "/")).isEqualTo("hello");
     computer.run(0, "snapshot web past.vm --at -1s");
     assertThat(folder.resolve("past.vm.volume")).isNotEmptyFile();
+    computer.start("run --from past.vm").awaitMessage("add --discard-writes").awaitExit(2);
     computer.run(2, fromTutorial("remove"));
 
     computer.run(0, fromTutorial("stop"));

@@ -21,7 +21,7 @@ import vmft.setup.Guests;
 /** Protected machines whose guests strain the host's MMU, and whose replicas die. */
 @Tag("campaign")
 class ProtectedWindowsTest {
-  private static final String LINUX = "linux-redis-server";
+  private static final String LINUX = "linux-redis-server-riscv64";
 
   @TempDir private Path folder;
   private Computer computer;

@@ -27,9 +27,9 @@ enum Release {
   D59513D0("1.0.0", "d59513d0", "torture: round 4400 steady 6312c98cf16b14ea"),
   V9120E5E7("1.1.0", "9120e5e7", "torture: round 2200 steady ef7000692a46d2cf"),
   V06E0D366("1.2.0", "06e0d366", "torture: round 4400 steady 6312c98cf16b14ea"),
-  V1_3_0("1.3.0", "1.3.0", "torture: round 4400 steady 6312c98cf16b14ea");
+  V5D9C6994("1.3.0", "5d9c6994", "torture: round 2200 steady ef7000692a46d2cf");
 
-  /** The release that CI upgrades from. {@link ReleaseTest} insists that it is the newest one. */
+  /** The release that CI upgrades from. {@link ReleaseTest} insists that it precedes this one. */
   static final Release LAST = values()[values().length - 1];
 
   static final Path CLONE = Path.of("../..").toAbsolutePath().normalize();
@@ -37,7 +37,7 @@ enum Release {
   /** The version in pom.xml; 0 for the releases before 1.0.0. */
   final String version;
 
-  /** What {@code tools/release} builds. A release cannot name its own commit, only its version. */
+  /** What {@code tools/release} builds. */
   final String commit;
 
   /** A report that follows the kept snapshot. */

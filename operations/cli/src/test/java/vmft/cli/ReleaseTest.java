@@ -7,11 +7,13 @@ import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
 
 class ReleaseTest {
+  /** The first section of the change log is this clone's, whether or not it is released. */
   @Test
-  void upgradesStartFromTheNewestRelease() throws IOException {
-    assertThat(Files.readAllLines(Release.CLONE.resolve("pom.xml")))
-        .filteredOn(line -> line.startsWith("  <version>"))
-        .as("add the new release to Release.java; see Release in CONTRIBUTING.md")
-        .containsExactly("  <version>" + Release.LAST.version + "</version>");
+  void upgradesStartFromTheReleaseBeforeThisOne() throws IOException {
+    assertThat(Files.readAllLines(Release.CLONE.resolve("CHANGELOG.md")))
+        .filteredOn(line -> line.startsWith("## "))
+        .as("add the last release to Release.java")
+        .element(1)
+        .isEqualTo("## " + Release.LAST.version);
   }
 }

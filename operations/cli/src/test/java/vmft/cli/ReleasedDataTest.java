@@ -66,9 +66,7 @@ class ReleasedDataTest {
         : release.trace(scratch, guest, "--smp", "" + harts);
   }
 
-  /**
-   * This needs no build of the release. {@link #traceReplaysFromItsCheckpoint} hands a trace over.
-   */
+  /** This needs no build of the release. */
   @ParameterizedTest
   @MethodSource("earlierTraces")
   void tracesAreReadToTheirEndAndNameTheirRelease(Release release, String guest, int harts)
@@ -110,7 +108,12 @@ class ReleasedDataTest {
     "V06E0D366, privileged-paging, 1",
     "V06E0D366, harts-short, 4",
     "V06E0D366, hello-amd64, 1",
-    "V06E0D366, privileged-amd64, 1"
+    "V06E0D366, privileged-amd64, 1",
+    "V5D9C6994, clock, 1",
+    "V5D9C6994, privileged-paging, 1",
+    "V5D9C6994, harts-short, 4",
+    "V5D9C6994, hello-amd64, 1",
+    "V5D9C6994, privileged-amd64, 1"
   })
   void tracesOfRecentReleasesReplayOnThisEngine(Release release, String guest, String harts)
       throws Exception {
@@ -144,6 +147,7 @@ class ReleasedDataTest {
   }
 
   @Test
+  @Tag("campaign")
   void traceReplaysFromItsCheckpoint() throws Exception {
     Path trace = Release.DE3C8AB0.trace(scratch, "torture");
     assertThat(replay(trace, "--slice", "2/2").get("startCount").asLong()).isPositive();

@@ -168,19 +168,8 @@ class ReleasedFoldersTest {
 
   @Test
   void hostsOfTheLastReleaseAreUpgradedWhileMachinesRun() throws Exception {
-    upgradeRunningHosts(Release.LAST);
-  }
-
-  @ParameterizedTest
-  @MethodSource("earlier")
-  @Tag("campaign")
-  void hostsOfAnEarlierReleaseAreUpgradedWhileMachinesRun(Release release) throws Exception {
-    upgradeRunningHosts(release);
-  }
-
-  private void upgradeRunningHosts(Release release) throws Exception {
-    createHosts(release);
-    computers.forEach(host -> host.install(release));
+    createHosts(Release.LAST);
+    computers.forEach(host -> host.install(Release.LAST));
     startHosts();
     Computer a = computers.get(0);
     String up = "up echo --memory 16 --detach --name ";
@@ -194,6 +183,24 @@ class ReleasedFoldersTest {
 
     a.run(0, "start stopped");
     typeLine(a, "stopped", 2);
+  }
+
+  @Test
+  @Tag("campaign")
+  void hostRefusesToJoinHostsBeforeTheLastRelease() throws Exception {
+    Release release = Release.V06E0D366;
+    createHosts(release);
+    computers.forEach(host -> host.install(release));
+    startHosts();
+    Computer a = computers.getFirst();
+    Computer.powerOff(List.of(a));
+
+    a.upgrade();
+
+    startHost(a)
+        .awaitMessage("b runs release " + release.version)
+        .awaitMessage("upgrade all hosts to 1.3 first")
+        .awaitExit(2);
   }
 
   /** Follows docs/reference/UPGRADE.md. The machines keep their memory. */
@@ -221,7 +228,7 @@ class ReleasedFoldersTest {
   @Tag("campaign")
   void laterReleaseTakesOverADurableMachineWithItsVolume() throws Exception {
     Path image = randomImage();
-    createHosts(Release.D59513D0);
+    createHosts(Release.LAST);
     startHosts();
     Computer a = computers.get(0);
     a.run(0, "up echo --memory 16 --detach --durable --volume /data:8M --volume-from " + image);

@@ -30,6 +30,7 @@ import vmft.replica.runtime.World;
 import vmft.riscv64.boot.RiscvImages;
 import vmft.setup.TestGuests;
 import vmft.store.SnapshotFile;
+import vmft.testing.Wait;
 
 /** A machine that is saved while it runs continues in another one. */
 class SavedMachineTest {
@@ -166,11 +167,7 @@ class SavedMachineTest {
     arguments.addAll(List.of("--console", folder.resolve("idle.console").toString()));
     FutureTask<Integer> run = new FutureTask<>(() -> vmft(arguments.toArray(String[]::new)));
     new Thread(run, "run").start();
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (vmft("status", name) != ExitStatus.OK.code()) {
-      assertThat(System.nanoTime()).as(err.toString()).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
+    Wait.until(err::toString, () -> vmft("status", name) == ExitStatus.OK.code());
     return run;
   }
 

@@ -32,7 +32,7 @@ class ServiceOptionsTest {
           run shop --file missing.yaml --publish 80:80        | --publish cannot be combined with --file
           run shop --file missing.yaml -- true                | a command cannot be combined with --file
           run shop --kernel pom.xml -- true                   | --kernel cannot be combined with a service
-          run shop --env KEY=hush -- true | repeat all its options
+          run shop --env KEY=hush -- true | One option alone changes a machine that runs
           run shop --arch riscv64 --copy /bin:/b -- /b/true | is built for amd64, and the machine needs linux/riscv64
           up shop --change-arch --package sl -- true | --change-arch needs --arch
           run shop --copy .:/s -- /s/pom.xml | is not executable

@@ -1,24 +1,19 @@
 package vmft.cli;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import picocli.CommandLine;
 import vmft.control.Registry;
 import vmft.core.FreePorts;
+import vmft.testing.Wait;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
@@ -27,7 +22,6 @@ import vmft.tls.TlsSettings;
 /** Several hosts with TLS between them, all in this process. */
 @SuppressWarnings("ReferenceEquality") // identity is meant
 final class TestHosts implements AutoCloseable {
-  private static final Duration LONG = Duration.ofMinutes(5);
 
   private final Path folder;
   private final Hosts list;
@@ -101,20 +95,12 @@ final class TestHosts implements AutoCloseable {
         thread.interrupt();
       }
     });
-    await(command::isDone);
-  }
-
-  static void await(BooleanSupplier condition) {
-    long end = System.nanoTime() + LONG.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).isLessThan(end);
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
-    }
+    Wait.until(command::isDone);
   }
 
   @Override
   public void close() {
     commands.keySet().forEach(Thread::interrupt);
-    commands.values().forEach(end -> await(end::isDone));
+    commands.values().forEach(end -> Wait.until(end::isDone));
   }
 }

@@ -22,6 +22,7 @@ import vmft.control.ReplicaReport;
 import vmft.run.OfferedMachine;
 import vmft.setup.TestGuests;
 import vmft.store.SnapshotFile;
+import vmft.testing.Wait;
 import vmft.tls.TlsSettings;
 
 /** The same command on all hosts, whatever happens to them. */
@@ -52,7 +53,7 @@ final class UpCommandTest {
         awaitProtection(machine);
         if (round == 0) {
           TlsSettings tls = TlsSettings.everywhere(hosts.certs("a"));
-          TestHosts.await(() -> replicasOf(machine).stream().anyMatch(it -> holdsSpare(it, tls)));
+          Wait.until(() -> replicasOf(machine).stream().anyMatch(it -> holdsSpare(it, tls)));
         }
         hosts.stop(running.get("a"));
         awaitProtection(machine);
@@ -127,7 +128,7 @@ final class UpCommandTest {
 
   /** Waits for one live replica and one backup, and checks that there are never two live ones. */
   private static void awaitProtection(String machine) {
-    TestHosts.await(() -> {
+    Wait.until(() -> {
       List<ReplicaReport> replicas = replicasOf(machine);
       assertThat(replicas.stream().filter(it -> it.status().state().isLive()).count())
           .isLessThan(2);

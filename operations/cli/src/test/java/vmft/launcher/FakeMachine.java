@@ -48,6 +48,7 @@ final class FakeMachine {
           "xargs",
           "paste",
           "flock",
+          "timeout",
           "sleep",
           "touch",
           "chmod",
@@ -81,7 +82,7 @@ final class FakeMachine {
       """
       for option; do
         case $option in
-          -XX:ArchiveClassesAtExit=* | -XX:SharedArchiveFile=*.new | -XX:DumpLoadedClassList=*) echo >"${option#*=}" ;;
+          -XX:AOTCache=*.new) echo >"${option#*=}" ;;
         esac
       done
       """;

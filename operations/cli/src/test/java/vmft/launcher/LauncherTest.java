@@ -266,18 +266,18 @@ class LauncherTest {
   }
 
   @Test
-  void createsClassArchiveOncePerJdk() throws Exception {
+  void createsAotCacheOncePerJdk() throws Exception {
     machine.withAllTools("25.0.1");
-    assertThat(machine.vmft("demo").err()).contains("preparing libraries");
+    assertThat(machine.vmft("demo").err()).contains("preparing faster starts");
     assertThat(machine.vmft("demo").err()).isEmpty();
-    assertThat(machine.callsOf("java")).last().asString().contains("/classes-25.0.1.jsa");
+    assertThat(machine.callsOf("java")).last().asString().contains("/vmft-25.0.1.aot");
     Result withAnotherJdk = machine.withJdk("26.0.2").vmft("demo");
-    assertThat(withAnotherJdk.err()).contains("preparing libraries");
+    assertThat(withAnotherJdk.err()).contains("preparing faster starts");
     assertThat(withAnotherJdk.exit()).isZero();
   }
 
   @Test
-  void movedCloneGetsNewClassArchive() throws Exception {
+  void movedCloneGetsNewAotCache() throws Exception {
     machine.withAllTools("25.0.1").vmft("demo");
     Path moved = machine.clone.resolveSibling("moved");
     Files.move(machine.clone, moved);
@@ -287,7 +287,7 @@ class LauncherTest {
     assertThat(machine.callsOf("java"))
         .last()
         .asString()
-        .contains("/moved/checks/lab/target/classes-");
+        .contains("/moved/checks/lab/target/vmft-");
     assertThat(machine.vmft("demo").err()).isEmpty();
   }
 
@@ -426,7 +426,7 @@ class LauncherTest {
         cp tools/package/launcher vmft
         """);
 
-    assertThat(machine.vmft("up", "kv").err()).contains("preparing libraries").hasLineCount(1);
+    assertThat(machine.vmft("up", "kv").err()).contains("preparing faster starts").hasLineCount(1);
     assertThat(machine.vmft("up", "kv")).isEqualTo(new Result(0, machine.clone + "\n", ""));
 
     assertThat(machine.calls())

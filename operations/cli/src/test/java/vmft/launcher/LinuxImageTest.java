@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -101,7 +102,10 @@ class LinuxImageTest {
             .copyIntoClone("guest-images/runtime")
             .copyIntoClone("guest-images/loader");
     machine.tool("apt-get", APT).tool("dpkg-deb", DPKG_DEB).tool("cpio", CPIO).tool("make", MAKE);
-    machine.tool("xz", "cat \"$2\"").tool("riscv64-unknown-elf-gcc", "");
+    machine
+        .tool("xz", "cat \"$2\"")
+        .tool("riscv64-unknown-elf-gcc", "")
+        .tool("x86_64-linux-gnu-gcc", "");
     Files.createFile(folder.resolve("keyring"));
   }
 
@@ -125,8 +129,24 @@ class LinuxImageTest {
   }
 
   @Test
+  @EnabledOnOs(architectures = "amd64")
+  void newGuestIsAmd64AndAnExistingOneKeepsItsArchitecture() throws Exception {
+    Map<String, String> plain = new HashMap<>(environment());
+    plain.remove("VMFT_ARCH");
+    image("--name", "old");
+
+    for (String name : List.of("old", "new")) {
+      Result result = machine.vmftWith(plain, "image", "linux", "--name", name, "--refresh");
+      assertThat(result.exit()).as(result.err()).isZero();
+    }
+    image("--name", "new", "--refresh");
+
+    assertThat(properties("old")).containsEntry("kernel-version", "6.12.1-riscv64");
+    assertThat(properties("new")).containsEntry("kernel-version", "6.12.1-cloud-amd64");
+  }
+
+  @Test
   void amd64GuestHasItsOwnNameKernelAndArguments() throws Exception {
-    machine.tool("x86_64-linux-gnu-gcc", "");
 
     Result result = image("--arch", "amd64", "--package", "redis-server");
 
@@ -352,7 +372,7 @@ class LinuxImageTest {
     machine.withAllTools("25.0.1").tool("make", MAKE);
     Result result = machine.vmftWith(environment(), "demo", "linux");
     assertThat(result.exit()).isZero();
-    assertThat(result.err()).contains("linux-redis-server: ");
+    assertThat(result.err()).containsPattern("linux-redis-server-(amd64|riscv64): ");
     assertThat(machine.calls()).last().asString().endsWith("vmft.cli.Main demo linux");
     assertThat(machine.vmftWith(environment(), "demo", "linux").err()).isEmpty();
   }
@@ -363,7 +383,7 @@ class LinuxImageTest {
     machine.withAllTools("25.0.1").tool("make", MAKE).tool("mke2fs", "");
     Result result = machine.vmftWith(environment(), command.split(" "));
     assertThat(result.exit()).isZero();
-    assertThat(result.err()).contains("linux: ");
+    assertThat(result.err()).containsPattern("linux(-amd64|-riscv64)?: ");
     assertThat(machine.calls()).last().asString().endsWith("vmft.cli.Main " + command);
   }
 
@@ -406,13 +426,14 @@ class LinuxImageTest {
   @Test
   void offlineDemoUsesExistingGuestOrFails() throws Exception {
     machine.withAllTools("25.0.1").tool("make", MAKE);
-    Result without = machine.vmftWith(offline(), "demo", "linux");
+    Result without = machine.vmftWith(offline(), "demo", "linux", "--arch=riscv64");
     assertThat(without.exit()).isEqualTo(3);
     assertThat(lastLine(without)).contains("online?");
 
-    Files.createDirectories(guest("linux-redis-server"));
-    Files.writeString(guest("linux-redis-server").resolve("guest.properties"), "inputs=older");
-    Result with = machine.vmftWith(offline(), "demo", "linux");
+    Files.createDirectories(guest("linux-redis-server-riscv64"));
+    Files.writeString(
+        guest("linux-redis-server-riscv64").resolve("guest.properties"), "inputs=older");
+    Result with = machine.vmftWith(offline(), "demo", "linux", "--arch=riscv64");
     assertThat(with.exit()).isZero();
     assertThat(lastLine(with)).contains("using the existing linux-redis-server");
   }
@@ -510,7 +531,6 @@ class LinuxImageTest {
   @Test
   void debianForAmd64HasItsOwnNameAndKernel() throws Exception {
     withToolsOfDebian("0");
-    machine.tool("x86_64-linux-gnu-gcc", "");
 
     Result result = machine.vmftWith(environment(), "image", "debian", "--arch=amd64");
 
@@ -619,7 +639,8 @@ class LinuxImageTest {
   }
 
   private Map<String, String> environment() {
-    return Map.of("VMFT_DEBIAN_KEYRING", folder.resolve("keyring").toString());
+    return Map.of(
+        "VMFT_DEBIAN_KEYRING", folder.resolve("keyring").toString(), "VMFT_ARCH", "riscv64");
   }
 
   private Map<String, String> offline() {

@@ -65,7 +65,7 @@ class ReleaseToolTest {
     assertThat(release(commit).exit()).isZero();
     Path archive =
         folder.resolve(
-            "home/.cache/vmft/releases/" + commit + "/checks/lab/target/classes-25.0.1.jsa");
+            "home/.cache/vmft/releases/" + commit + "/checks/lab/target/vmft-25.0.1.aot");
     Files.write(archive, new byte[0]);
 
     assertThat(release(commit).err()).isEmpty();

@@ -29,7 +29,9 @@ import vmft.trace.TraceWriter;
 
 /** Creates traces: of real guests, and falsified ones. */
 public final class Recordings {
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  /** Ends a guest that hangs. CI gives some of these tests only its idle time. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(30);
+
   private static final long SEED = 7;
 
   private Recordings() {}

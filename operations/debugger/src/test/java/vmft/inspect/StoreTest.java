@@ -17,8 +17,6 @@ import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -59,6 +57,7 @@ import vmft.store.StoreFolder;
 import vmft.store.StoreLimits;
 import vmft.store.StoredVolume;
 import vmft.store.VolumePast;
+import vmft.testing.Wait;
 import vmft.trace.TraceHeader;
 
 /** Real machines in real folders. The simulator covers power cuts, and pairs of replicas. */
@@ -108,19 +107,11 @@ class StoreTest {
     return parts(header.identity().withConfiguration(board), header.guestFiles());
   }
 
-  private static void await(BooleanSupplier condition) {
-    long end = System.nanoTime() + TIMEOUT.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).isLessThan(end);
-      LockSupport.parkNanos(1_000_000);
-    }
-  }
-
   private static void finish(Store store) {
-    await(store::isIdle);
+    Wait.until(store::isIdle);
     assertThat(store.failure()).isEmpty();
     store.fail("the test has ended");
-    await(store::isIdle);
+    Wait.until(store::isIdle);
   }
 
   /**
@@ -134,7 +125,7 @@ class StoreTest {
     try (Machine machine = TestGuests.machine(image)) {
       machine.powerOn(1_700_000_000_000_000_000L);
       Store store = Store.create(parts(machine), machine, START);
-      await(store::isIdle);
+      Wait.until(store::isIdle);
       Durability durability = new Durability(() -> store, timing);
       durability.continueWith(store, false);
       World world = World.withoutNetwork(bytes -> {}).storedBy(durability);
@@ -147,7 +138,7 @@ class StoreTest {
               new NetworkInput(),
               it -> {})) {
         store.listen(replica::onStore);
-        await(() -> {
+        Wait.until(() -> {
           replica.input(inputs.randomInput());
           return enough.test(Catalog.of(files()));
         });
@@ -271,7 +262,7 @@ class StoreTest {
     machine.memory().putInt(machine.memory().base() + (2 << 20) + 4096L * value, value);
     store.checkpoint(Store.Purpose.SHORTCUT, machine, START, ConsoleTail.EMPTY, 0, true);
     var unused = store.cut(0, 0, true);
-    await(store::isWritten);
+    Wait.until(store::isWritten);
   }
 
   private String restoredDigest() {
@@ -324,24 +315,24 @@ class StoreTest {
     try (Machine machine = TestGuests.machine(image)) {
       machine.powerOn(0);
       Store store = Store.create(parts(machine), machine, START);
-      await(store::isIdle);
+      Wait.until(store::isIdle);
       String name = last(Catalog.of(files()).logs());
       // The first reserve is as long as the header, and so depends on the name of the version.
       long initial = files().bytes(name);
       int records = 1;
       for (; files().bytes(name) == initial; records++) {
         long cut = store.cut(1, 0, true);
-        await(() -> store.synced() >= cut);
+        Wait.until(() -> store.synced() >= cut);
       }
       Catalog catalog = Catalog.of(files());
       long reserved = files().bytes(name);
       try (LogReader reader = new LogReader(files(), catalog, 0)) {
         long first = store.cut(1, 0, true);
-        await(() -> store.synced() >= first);
+        Wait.until(() -> store.synced() >= first);
         assertThat(files().bytes(name)).isEqualTo(reserved);
         while (Catalog.of(files()).logs().size() == 1) {
           long cut = store.cut(1, 0, true);
-          await(() -> store.synced() >= cut);
+          Wait.until(() -> store.synced() >= cut);
         }
 
         LogReader.Cursor cursor = reader.fromStart();
@@ -514,7 +505,7 @@ class StoreTest {
           DiskRequest request = randomChange(random, (int) volume.bytes() / 512);
           assertThat(store.beforeChange(request)).isTrue();
           long cut = store.cut(0, 0, true);
-          await(() -> store.synced() >= cut);
+          Wait.until(() -> store.synced() >= cut);
           volume.change(request);
         }
       }

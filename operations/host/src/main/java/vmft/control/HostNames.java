@@ -65,7 +65,7 @@ public record HostNames(Registry registry) implements InvitationServer.Reservati
 
   private Optional<Winner> read(String name) throws IOException {
     String key = keyOf(name).name();
-    return registry.read(new Records.Range(key, key + "~"), 1, TIMEOUT).stream().findFirst();
+    return registry.read(new Records.Range(key, key + "~"), TIMEOUT).stream().findFirst();
   }
 
   private Verdict write(String name, Optional<Winner> last, String text) {

@@ -46,9 +46,6 @@ public final class Registry implements AutoCloseable {
   /** Limits the wait for a change at a leader that has vanished. */
   public static final Duration LONGEST_WATCH = Duration.ofSeconds(10);
 
-  private static final int KEYS_OF_MACHINE = 6;
-  private static final int PARTS_OF_BLUEPRINT = 10;
-
   private final TlsSettings tls;
   private final Records records;
   private final RaftTestAndSet arbiter;
@@ -125,7 +122,7 @@ public final class Registry implements AutoCloseable {
 
   /** Reads all records within a timeout, for callers that can do without the answer. */
   public Fleet read(Duration timeout) throws IOException {
-    Fleet all = fleet(read(Records.EVERYTHING, Integer.MAX_VALUE / 2, timeout));
+    Fleet all = fleet(read(Records.EVERYTHING, timeout));
     machines = all.machines().size();
     return all;
   }
@@ -160,8 +157,8 @@ public final class Registry implements AutoCloseable {
 
   /** Reads all hosts and one machine; otherwise like {@link #read()}. */
   public Fleet read(String machine) throws IOException {
-    List<Winner> found = new ArrayList<>(read(Records.HOSTS, hosts.members().size()));
-    found.addAll(read(Records.of(machine), KEYS_OF_MACHINE));
+    List<Winner> found = new ArrayList<>(read(Records.HOSTS));
+    found.addAll(read(Records.of(machine)));
     return fleet(found);
   }
 
@@ -172,7 +169,7 @@ public final class Registry implements AutoCloseable {
 
   /**
    * The hosts whose part of the arbiter runs. Each has to answer itself, because a new leader takes
-   * every record for fresh. Hosts of an older release have no record.
+   * every record for fresh. A new host has no record yet.
    */
   public Set<String> voting(Fleet fleet) {
     return arbiter.answering(
@@ -199,19 +196,18 @@ public final class Registry implements AutoCloseable {
   }
 
   /** Reads records without interpreting them; otherwise like {@link #read()}. */
-  public List<Winner> read(Records.Range keys, int expected) throws IOException {
-    return read(keys, expected, TIMEOUT);
+  public List<Winner> read(Records.Range keys) throws IOException {
+    return read(keys, TIMEOUT);
   }
 
-  List<Winner> read(Records.Range keys, int expected, Duration timeout) throws IOException {
-    return await(arbiter.winners(keys.from(), keys.end(), expected, timeout))
-        .orElseThrow(this::unanswered);
+  List<Winner> read(Records.Range keys, Duration timeout) throws IOException {
+    return await(arbiter.winners(keys.from(), keys.end(), timeout)).orElseThrow(this::unanswered);
   }
 
   private Fleet fleet(List<Winner> found) throws IOException {
     for (String digest : Records.digests(found)) {
       if (!blueprints.containsKey(digest)) {
-        Records.blueprint(digest, read(Records.partsOf(digest), PARTS_OF_BLUEPRINT))
+        Records.blueprint(digest, read(Records.partsOf(digest)))
             .ifPresent(blueprint -> blueprints.put(digest, blueprint));
       }
     }

@@ -27,8 +27,8 @@ import vmft.json.Json;
  *   <li>{@code order STOCK KEY FILE}: {@code busy}, or {@code done} once the host has the file.
  *       FILE is JSON with {@code sha256}, {@code bytes} and {@code from}, where to ask for it.
  *   <li>{@code NAME order FILES KEY REQUEST}, to {@code vmft host} at the port {@code files} of its
- *       record: a list of the machine's files, one of them, or the chunks of its volume that
- *       differ. {@code CopyServer} and {@code VolumeDelta} define the request, which is JSON.
+ *       record: a list of the machine's files, or one of them. {@code CopyServer} defines the
+ *       request, which is JSON.
  *   <li>{@code NAME order LOGS KEY LIFE}, to the same port: the records of {@code ConsoleLog}.
  *   <li>{@code order VOLUME KEY QUESTION}, to a replica with a volume, or after NAME to {@code vmft
  *       host}: checksums, the blocks that differ, raw blocks for a repair, or a step of a scrub.

@@ -55,16 +55,10 @@ public record DiskService(NbdServer server, Exports exports) implements AutoClos
   /**
    * Serves disks, and says so.
    *
-   * @param tls for disks of other servers
-   * @param serverTls for clients
+   * @param tls for clients, and for disks of other servers
    */
   public static DiskService start(
-      List<ExportArgument> disks,
-      HostAndPort listen,
-      TlsSettings tls,
-      TlsSettings serverTls,
-      ServerSettings settings,
-      EventSink sink)
+      List<ExportArgument> disks, HostAndPort listen, TlsSettings tls, EventSink sink)
       throws IOException {
     Consumer<ServerEvent> listener = event -> sink.accept(toEvent(event));
     Exports exports = openAll(disks, tls, listener);
@@ -72,7 +66,8 @@ public record DiskService(NbdServer server, Exports exports) implements AutoClos
     try {
       running =
           new DiskService(
-              NbdServer.start(listen.toListenAddress(), serverTls, exports, settings, listener),
+              NbdServer.start(
+                  listen.toListenAddress(), tls, exports, ServerSettings.DEFAULT, listener),
               exports);
     } catch (IOException | RuntimeException e) {
       exports.close();

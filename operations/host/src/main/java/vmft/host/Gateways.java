@@ -14,6 +14,8 @@ import vmft.channel.HostAndPort;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
+import vmft.net.BootHold;
 import vmft.net.LoopbackPorts;
 import vmft.net.Publication;
 import vmft.net.gateway.GatewayUplink;
@@ -88,6 +90,7 @@ final class Gateways implements AutoCloseable {
     }
     open.forEach((machine, it) -> {
       it.uplink.setMachineStopped(isStopped(fleet.machine(machine)));
+      it.uplink.setMachineBooting(isAboutToBoot(fleet.machine(machine)));
       it.uplink.allow(fleet.machine(machine).hostPorts());
     });
     published = wanted.keySet().stream().map(it -> watch(fleet.machine(it))).toList();
@@ -105,6 +108,14 @@ final class Gateways implements AutoCloseable {
   /** Whether clients reach each machine through this host now. Thread-safe; needs no arbiter. */
   List<Published> published() {
     return published.stream().map(Supplier::get).toList();
+  }
+
+  /** A machine that no host boots in time has no clients that would still wait. */
+  private static boolean isAboutToBoot(MachineRecord machine) {
+    return (machine.state() == MachineState.BOOTING
+            || machine.state() == MachineState.REPLACING
+            || machine.hasEnded())
+        && !machine.isSilentFor(BootHold.LIMIT);
   }
 
   private static boolean isStopped(MachineRecord machine) {

@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.channel.netty.ChannelServer;
 import vmft.control.Registry;
-import vmft.control.SingleSwitches;
 import vmft.control.ThisHost;
 import vmft.core.Daemon;
+import vmft.core.Version;
 import vmft.host.adapters.RemoteCluster;
 import vmft.host.adapters.ThreadLoop;
 import vmft.host.commands.HostDrain;
@@ -32,7 +32,6 @@ import vmft.host.loops.Surveyor;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostFacts;
 import vmft.host.records.MachineRecord;
-import vmft.host.records.OwnAddress;
 import vmft.host.records.Setting;
 import vmft.net.tap.Greeter;
 import vmft.net.tap.HostNetwork;
@@ -58,8 +57,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   private static final long MEMORY_STEP_MIB = 128;
 
   /** Whether this host can run amd64 machines. */
-  private static final HostFacts.Amd64 AMD64 =
-      Engine.mayRunAmd64() ? HostFacts.Amd64.YES : HostFacts.Amd64.NO;
+  private static final boolean AMD64 = Engine.mayRunAmd64();
 
   private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -82,9 +80,6 @@ final class HostLoop implements HostController.Host, AutoCloseable {
 
   /** The last read of the arbiter, or null before the first. */
   private volatile Fleet latest;
-
-  /** Switches write records, so a clone has none. */
-  private volatile boolean isHost;
 
   private volatile Runnable onChange = () -> {};
   private volatile Runnable onCalm = () -> {};
@@ -123,11 +118,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
             registry.hosts(), registry.tls(), service.launcher(), () -> onChange.run());
     threads.execute(() -> run(processes, notes));
     threads.execute(() -> registry.followChanges(() -> onChange.run(), () -> onCalm.run()));
-    Optional<SingleSwitches> switches =
-        service.offersNetworks()
-            ? Optional.of(new SingleSwitches(registry, notes))
-            : Optional.empty();
-    threads.execute(() -> serve(switches, notes));
+    threads.execute(() -> serve(notes));
   }
 
   private Neighbours neighbours() {
@@ -193,7 +184,6 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   }
 
   private void onIdentity(Identity identity) {
-    isHost = identity.acts(false);
     arbiter.admit(identity.joinsArbiter());
     onNewFacts();
   }
@@ -220,10 +210,10 @@ final class HostLoop implements HostController.Host, AutoCloseable {
         Optional.of(disk.disk()),
         arbiter.fault().isPresent(),
         files.map(ChannelServer::port).orElse(0),
-        HostNetwork.mayShareCard() ? OwnAddress.Support.YES : OwnAddress.Support.LACKS_RIGHTS,
+        HostNetwork.mayShareCard(),
         arbiter.hasClone(),
         AMD64,
-        true);
+        Version.withoutCommit(Version.ofTheBuild()));
   }
 
   private synchronized long setAside() {
@@ -256,7 +246,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
    * Passes each read of the arbiter on to the gateways and the journal. It runs on a thread of its
    * own, because each gateway needs a moment to start.
    */
-  private void serve(Optional<SingleSwitches> switches, Consumer<String> notes) {
+  private void serve(Consumer<String> notes) {
     Journal journal = new Journal();
     Greeter greeter = new Greeter();
     try {
@@ -267,13 +257,6 @@ final class HostLoop implements HostController.Host, AutoCloseable {
           greeter.greet(networksIn(fleet));
         }
         leaveLeadIfDue(fleet);
-        try {
-          if (switches.isPresent() && isHost) {
-            switches.get().serve(fleet);
-          }
-        } catch (IOException e) {
-          // the arbiter has lost its majority; the switches go on
-        }
         if (gateways.isPresent()) {
           gateways.get().publish(fleet);
         }
@@ -281,7 +264,6 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     } catch (InterruptedException e) {
       // closed
     } finally {
-      switches.ifPresent(SingleSwitches::close);
       gateways.ifPresent(Gateways::close);
     }
   }

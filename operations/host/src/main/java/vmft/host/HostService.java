@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -13,8 +15,8 @@ import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
 import vmft.control.HostNames;
 import vmft.control.Registry;
-import vmft.control.SingleSwitches;
 import vmft.control.ThisHost;
+import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.FreePorts;
 import vmft.core.Program;
@@ -25,12 +27,12 @@ import vmft.host.decisions.Advice;
 import vmft.host.decisions.Identity;
 import vmft.host.decisions.Keepers;
 import vmft.host.doctor.Examiner;
+import vmft.host.doctor.PeerReleases;
 import vmft.host.files.FolderLock;
 import vmft.host.files.MachineFolder;
 import vmft.host.loops.Supervisor;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
-import vmft.nbd.server.netty.ServerSettings;
 import vmft.run.Ports;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
@@ -47,19 +49,19 @@ import vmft.watch.WatchPages.Published;
  * alarms.
  *
  * @param directory for this host's copy of the arbiter's state
- * @param offersNetworks whether it has the {@link SingleSwitches} of older releases
  * @param witness whether it only votes
  * @param silenceLimit of its replicas. The arbiter need not replace a leader sooner.
+ * @param founding see {@link HostArbiter#found}
  */
 public record HostService(
     Path directory,
-    boolean offersNetworks,
     List<ExportArgument> disks,
     int diskPort,
     Alarms alarms,
     boolean witness,
     Duration silenceLimit,
-    Launcher launcher) {
+    Launcher launcher,
+    Optional<UUID> founding) {
   /** The {@linkplain Hosts#localFolder local} host that publishes ports. */
   public static final String FIRST_LOCAL = "a";
 
@@ -73,8 +75,8 @@ public record HostService(
      */
     Process start(String machine, Path log) throws IOException;
 
-    /** See {@link Supervisor.Host#givesHeadStart}. */
-    default boolean givesHeadStart() {
+    /** Whether the next replica's JVM has compiled the engine already. */
+    default boolean isWarm() {
       return false;
     }
   }
@@ -105,7 +107,7 @@ public record HostService(
   /** Returns when this host has been removed from the list and has nothing else to serve. */
   public void run(TlsSettings tls, EventSink sink) throws InterruptedException {
     try {
-      if (alarms.any() && !offersNetworks && disks.isEmpty() && ThisHost.list(tls).isEmpty()) {
+      if (alarms.any() && disks.isEmpty() && ThisHost.list(tls).isEmpty()) {
         watchThisComputer(tls, sink);
       } else {
         Hosts hosts = ThisHost.hosts(tls);
@@ -147,7 +149,7 @@ public record HostService(
     AtomicReference<Supplier<List<Published>>> published = new AtomicReference<>(List::of);
     try (Registry registry = new Registry(hosts, settings);
         Examiner examiner = new Examiner(settings, witness, Capacity::freeMiB);
-        HostArbiter arbiter = startArbiter(registry, sink);
+        HostArbiter arbiter = startArbiterAmongRecentHosts(registry, sink);
         AutoCloseable watch =
             alarms.start(settings, Optional.of(registry), () -> published.get().get(), sink);
         AutoCloseable invitations = serveInvitations(registry, sink);
@@ -184,6 +186,22 @@ public record HostService(
         new HostNames(registry),
         Ports.forInvitations(hosts).toListenAddress(),
         sink::note);
+  }
+
+  /** Asks the other hosts for their releases meanwhile, because a dead one costs seconds. */
+  private HostArbiter startArbiterAmongRecentHosts(Registry registry, EventSink sink)
+      throws IOException {
+    CompletableFuture<Optional<String>> refusal =
+        CompletableFuture.supplyAsync(
+            () -> PeerReleases.refusal(registry.hosts(), registry.tls()),
+            Daemon.executor("peer-releases"));
+    HostArbiter arbiter = startArbiter(registry, sink);
+    founding.ifPresent(arbiter::found);
+    if (refusal.join().isPresent()) {
+      arbiter.close();
+      throw new IOException(refusal.join().get());
+    }
+    return arbiter;
   }
 
   private HostArbiter startArbiter(Registry registry, EventSink sink) throws IOException {
@@ -232,7 +250,7 @@ public record HostService(
       throws InterruptedException, ExecutionException {
     arbiter.removed().toCompletableFuture().get();
     String end = self + " was removed from the hosts. To add it again, restart this command.";
-    if (offersNetworks || !disks.isEmpty() || alarms.any()) {
+    if (!disks.isEmpty() || alarms.any()) {
       sink.note("WARNING: " + end + " Replicas, ports, disks and alarms continue.");
       Thread.currentThread().join();
     }
@@ -241,13 +259,7 @@ public record HostService(
 
   private AutoCloseable serveDisks(Hosts hosts, TlsSettings tls, EventSink sink)
       throws IOException {
-    return DiskService.start(
-        disks,
-        new HostAndPort(ThisHost.address(hosts), diskPort),
-        tls,
-        tls,
-        ServerSettings.DEFAULT,
-        sink);
+    return DiskService.start(disks, new HostAndPort(ThisHost.address(hosts), diskPort), tls, sink);
   }
 
   /**

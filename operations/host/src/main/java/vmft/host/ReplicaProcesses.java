@@ -14,6 +14,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Obstacle;
 import vmft.host.records.Obstacle.Kind;
 import vmft.host.records.Setting;
+import vmft.machine.Architecture;
 import vmft.net.tap.Attachment;
 import vmft.run.MachineOffer;
 import vmft.setup.Engine;
@@ -64,7 +65,12 @@ record ReplicaProcesses(
   public Optional<Obstacle> launchObstacle(Blueprint blueprint) {
     return LaunchProbe.HERE
         .obstacle()
-        .or(() -> Blueprints.processorObstacle(blueprint, Engine::obstacleTo));
+        .or(() -> Blueprints.processorObstacle(blueprint, this::obstacleTo));
+  }
+
+  /** Hosts on one computer have no other to choose, so only their replicas test the processor. */
+  private Optional<String> obstacleTo(Architecture architecture) {
+    return hosts.localFolder().isPresent() ? Optional.empty() : Engine.obstacleTo(architecture);
   }
 
   @Override
@@ -114,6 +120,6 @@ record ReplicaProcesses(
 
   @Override
   public boolean givesHeadStart() {
-    return launcher.givesHeadStart();
+    return !launcher.isWarm();
   }
 }

@@ -71,7 +71,7 @@ public final class Standby implements HostService.Launcher, AutoCloseable {
       }
     }
 
-    private void write(OutputStream standby) throws IOException {
+    public void write(OutputStream standby) throws IOException {
       DataOutputStream out = new DataOutputStream(standby);
       out.writeUTF(machine);
       out.writeUTF(log.toString());
@@ -162,6 +162,11 @@ public final class Standby implements HostService.Launcher, AutoCloseable {
     }
     new CrashWatch(log.getParent(), Optional.empty()).watch(warm.get());
     return warm.get();
+  }
+
+  @Override
+  public synchronized boolean isWarm() {
+    return ready;
   }
 
   /** A process that still warms up would only compete with the replica. */

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
@@ -29,7 +30,6 @@ import vmft.event.EventSink;
 import vmft.host.Alarms;
 import vmft.host.ExportArgument;
 import vmft.host.HostService;
-import vmft.host.decisions.Placement;
 import vmft.host.files.FolderLock;
 import vmft.host.files.MachineFolder;
 import vmft.host.loops.Supervisor;
@@ -40,6 +40,7 @@ import vmft.host.records.MachineState;
 import vmft.host.records.Obstacle;
 import vmft.host.records.Records.Reliance;
 import vmft.local.LocalMachine.State;
+import vmft.tas.raft.HostArbiter;
 import vmft.tls.TlsSettings;
 
 /**
@@ -49,6 +50,7 @@ import vmft.tls.TlsSettings;
 public final class EmbeddedHosts implements AutoCloseable {
   private static final Duration START = Duration.ofMinutes(2);
   private static final Duration END = Duration.ofSeconds(10);
+  private static final Duration ADMISSION = Duration.ofSeconds(1);
   private static final long MAX_LOG_BYTES = 1 << 20;
 
   /** Starts the process of a replica. */
@@ -92,7 +94,6 @@ public final class EmbeddedHosts implements AutoCloseable {
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
   private int launched;
   private int admitted;
-  private volatile boolean headStart;
   private PrintStream log;
   private Registry registry;
 
@@ -107,10 +108,11 @@ public final class EmbeddedHosts implements AutoCloseable {
 
   /** Returns when all three vote. They start no replica before {@link #admit}. */
   public void start(State state, Optional<Image> image) throws IOException, InterruptedException {
-    if (machine.state().isEmpty()) {
+    Optional<UUID> founding =
+        machine.state().isEmpty() ? Optional.of(HostArbiter.newGroup()) : Optional.empty();
+    if (founding.isPresent()) {
       machine.deleteHosts(); // their creation was cut short
       machine.createHosts();
-      machine.setState(state);
     }
     machine.setOptions(settings.options());
     log =
@@ -118,7 +120,8 @@ public final class EmbeddedHosts implements AutoCloseable {
             new FileOutputStream(startLog(settings.logs()).toFile(), true), true, UTF_8);
     CompletableFuture<?>[] ready =
         LocalMachine.HOSTS.stream()
-            .map(host -> startHost(host, image.filter(it -> host.equals(HostService.FIRST_LOCAL))))
+            .map(host ->
+                startHost(host, image.filter(it -> host.equals(HostService.FIRST_LOCAL)), founding))
             .toArray(CompletableFuture<?>[]::new);
     TlsSettings tls = tlsOf(HostService.FIRST_LOCAL);
     registry = new Registry(ThisHost.hosts(tls), tls);
@@ -133,7 +136,8 @@ public final class EmbeddedHosts implements AutoCloseable {
           "the hosts of %s have not started; see %s".formatted(machine.name(), settings.logs()),
           e);
     }
-    machine.setState(state); // a stopped machine whose hosts cannot start is still stopped
+    // Until now, a stopped machine is still stopped, and new hosts count as half made.
+    machine.setState(state);
     MachineRecord record = hasReplicas() ? read() : powerOffIfLost();
     machine.volume().requireNoConflict(record);
     machine.volume().fit(record);
@@ -152,18 +156,19 @@ public final class EmbeddedHosts implements AutoCloseable {
     return settings.tls().withHostsIn(machine.folderOf(host));
   }
 
-  private CompletableFuture<Void> startHost(String host, Optional<Image> image) {
+  private CompletableFuture<Void> startHost(
+      String host, Optional<Image> image, Optional<UUID> founding) {
     HostService service =
         new HostService(
             machine.folderOf(host).resolve("arbiter"),
-            false,
             image.map(it -> new ExportArgument("disk", it.file(), Optional.empty(), false)).stream()
                 .toList(),
             image.map(Image::port).orElse(0),
             new Alarms(null, null),
             false,
             settings.silenceLimit(),
-            launcherOf(host));
+            (_, file) -> launch(new MachineFolder(host, file.getParent())),
+            founding);
     int port =
         ThisHost.hosts(tlsOf(host)).members().stream()
             .filter(it -> it.name().equals(host))
@@ -209,29 +214,23 @@ public final class EmbeddedHosts implements AutoCloseable {
   /** Lets the hosts run up to this many processes at a time. */
   public synchronized void admit(int processes) {
     admitted = processes;
+    notifyAll();
   }
 
-  /** Lets services boot before their backup joins; see {@link Placement#isHeadStart}. */
-  public void giveHeadStart() {
-    headStart = true;
+  private boolean isFull() {
+    return replicas.stream().filter(it -> it.process().isAlive()).count() >= admitted;
   }
 
-  private HostService.Launcher launcherOf(String host) {
-    return new HostService.Launcher() {
-      @Override
-      public Process start(String name, Path file) throws IOException {
-        return launch(new MachineFolder(host, file.getParent()));
-      }
-
-      @Override
-      public boolean givesHeadStart() {
-        return headStart;
-      }
-    };
-  }
-
+  @SuppressWarnings("WaitNotInLoop") // an early end costs only time
   private synchronized Process launch(MachineFolder folder) throws IOException {
-    if (replicas.stream().filter(it -> it.process().isAlive()).count() >= admitted) {
+    if (admitted > 0 && isFull()) { // its host would try again only at its next turn
+      try {
+        wait(ADMISSION.toMillis());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    if (isFull()) {
       throw new Supervisor.HeldBackException("its command admits no further replica yet");
     }
     if (machine.volume().exists()) {

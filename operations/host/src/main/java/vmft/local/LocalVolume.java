@@ -74,7 +74,7 @@ public record LocalVolume(LocalMachine machine) {
     return linked.isPresent() && linked.get().isLentAndUnchanged()
         ? Optional.empty()
         : Optional.of(
-            "%s was changed or has no checksums, so its present content counts as right."
+            "%s was changed or has no checksums, so its content cannot be verified."
                 .formatted(image()));
   }
 
@@ -157,6 +157,12 @@ public record LocalVolume(LocalMachine machine) {
     if (exists() && onlyCopy(record).isPresent()) {
       long bytes = blueprint(record).volume().orElseThrow().bytes();
       enlarge(bytes, bytes);
+      // A refused image may have been written over the copy, and then have been replaced.
+      Path current = onlyCopy(record).orElseThrow();
+      if (current.toFile().length() < bytes) {
+        giveToHosts(record);
+        takeFromHosts(record);
+      }
     }
   }
 

@@ -32,8 +32,8 @@ public final class GuestCommand {
   public static final int MAX_WRITE_BYTES = 44 * MAX_DATA_BYTES;
 
   /**
-   * The number of bytes for which writes stay small after a failure, because a replica of 1.2 takes
-   * no others.
+   * The number of bytes for which writes stay small after a failure, because only those are
+   * repeated through a takeover.
    */
   private static final long CAUTIOUS_BYTES = 4 << 20;
 
@@ -160,6 +160,16 @@ public final class GuestCommand {
         START,
         0,
         data.putShort((short) terminal.rows).putShort((short) terminal.columns).put(line).array());
+  }
+
+  /** Whether a request starts the command that stops services, or the one that restarts them. */
+  static boolean endsServices(byte[] request) {
+    int line = HEADER_BYTES + Integer.BYTES;
+    if (request.length <= line || request[0] != START) {
+      return false;
+    }
+    String words = new String(request, line, request.length - line, UTF_8);
+    return words.startsWith("stop\0") || words.startsWith("restart\0");
   }
 
   /** Passes on everything, and then the end of the input. */

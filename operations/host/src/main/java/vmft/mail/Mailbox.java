@@ -29,6 +29,7 @@ public final class Mailbox {
   private static final int MAX_WAITING = 10;
 
   private final Consumer<byte[]> guest;
+  private final Runnable onServicesEnd;
   private final Map<Long, Arrival> waiting = new HashMap<>();
   private final ByteArrayOutputStream nextReport = new ByteArrayOutputStream();
 
@@ -44,9 +45,11 @@ public final class Mailbox {
 
   /**
    * @param guest takes frames for the machine
+   * @param onServicesEnd runs before the guest gets an order to stop or restart services
    */
-  public Mailbox(Consumer<byte[]> guest) {
+  public Mailbox(Consumer<byte[]> guest, Runnable onServicesEnd) {
     this.guest = guest;
+    this.onServicesEnd = onServicesEnd;
   }
 
   /**
@@ -142,6 +145,9 @@ public final class Mailbox {
       Optional<StartWatch> watch = StartWatch.parse(request);
       if (watch.isPresent()) {
         return StartWatch.answer(awaitStart(watch.get()));
+      }
+      if (GuestCommand.endsServices(request)) {
+        onServicesEnd.run();
       }
       for (int i = 0; i < parts.size(); i++) {
         guest.accept(

@@ -90,13 +90,13 @@ public record ServicesReport(
   }
 
   /**
-   * The version that the services should have.
+   * The latest release of the services.
    *
-   * @param number 0 for the one that the guest was built with
+   * @param number 0 for the first one
    * @param images of the containers that serve, by service
    * @param updating the service that an update is busy with; empty for none in particular, and null
    *     if no update runs
-   * @param failure of the update to this version; or null
+   * @param failure of the update to this release; or null
    */
   public record Version(long number, Map<String, String> images, String updating, String failure) {
     public Version {
@@ -120,9 +120,16 @@ public record ServicesReport(
       return images.entrySet().stream().map(Object::toString).collect(Collectors.joining(" "));
     }
 
+    /** Whether the update to this release has succeeded. */
+    public boolean hasWorking(long release) {
+      return number == release && updating == null && failure == null;
+    }
+
     /** Describes the last update, or returns empty before the first. */
     public Optional<String> sentence() {
-      if (updating != null) {
+      if (number == 0) {
+        return Optional.empty();
+      } else if (updating != null) {
         return Optional.of(
             "update %d is under way%s"
                 .formatted(
@@ -131,7 +138,7 @@ public record ServicesReport(
       }
       return failure != null
           ? Optional.of("update %d has FAILED: %s".formatted(number, failure))
-          : Optional.of("update %d is complete".formatted(number)).filter(it -> number > 0);
+          : Optional.of("update %d is complete".formatted(number));
     }
   }
 
@@ -193,10 +200,28 @@ public record ServicesReport(
     return lines.stream().map(pattern::matcher).filter(Matcher::matches);
   }
 
-  /** Compares two messages, except for their figures about the volume. */
+  /** Whether two messages have the same services in the same states. */
   static boolean haveSameServices(byte[] one, byte[] other) {
     int start = Math.min(2 * Long.BYTES, Math.min(one.length, other.length));
-    return Arrays.equals(one, start, one.length, other, start, other.length);
+    return Arrays.equals(one, start, one.length, other, start, other.length)
+        || parse(one, Duration.ZERO)
+            .map(ServicesReport::services)
+            .equals(parse(other, Duration.ZERO).map(ServicesReport::services));
+  }
+
+  /** Whether the boot has started no service; see {@link vmft.host.records.BootWish#held}. */
+  public boolean isHeld() {
+    return services.isEmpty() && version != null;
+  }
+
+  /** Why the services do not all work as their release says, or empty if they do. */
+  public Optional<String> obstacle() {
+    return outage()
+        .or(this::pending)
+        .or(() ->
+            Optional.ofNullable(version)
+                .filter(it -> it.updating != null)
+                .map(it -> it.sentence().orElse("its services are starting")));
   }
 
   public boolean isStale() {
@@ -226,7 +251,7 @@ public record ServicesReport(
 
   /** Returns the {@link #problem}, or that the guest has stopped reporting. */
   public Optional<String> outage() {
-    return isStale() ? Optional.of(lines().get(0)) : problem();
+    return isStale() || isHeld() ? Optional.of(lines().getFirst()) : problem();
   }
 
   /**
@@ -256,7 +281,11 @@ public record ServicesReport(
               .formatted(ageMillis / 1000));
     }
     return Stream.of(
-            services.stream().map(Service::sentence),
+            isHeld()
+                ? Stream.of(
+                    Program.named(
+                        "its services wait for the release of a command; ./vmft start runs the last one"))
+                : services.stream().map(Service::sentence),
             Optional.ofNullable(version).flatMap(Version::sentence).stream(),
             Stream.of(volumeSentence()),
             surprises.stream().map(it -> "WARNING: " + it))

@@ -11,6 +11,7 @@ import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.host.records.Reach;
 import vmft.mail.Mailbox;
+import vmft.net.BootHold;
 import vmft.net.address.Lan;
 import vmft.net.gateway.GuestAddress;
 import vmft.net.netty.SwitchClient;
@@ -67,8 +68,8 @@ public record Network(
         port.flatMap(HostPort::gap).orElse(null));
   }
 
-  World world(GuestConsole console, Mailbox mail) {
-    FrameSink plain = cable == null ? frame -> false : cable;
+  World world(GuestConsole console, Mailbox mail, BootHold hold) {
+    FrameSink plain = cable == null ? frame -> false : new FilteredSink(cable, hold::drops);
     return new World(
         mail.before(address.<FrameSink>map(it -> new FilteredSink(plain, it::takes)).orElse(plain)),
         console);

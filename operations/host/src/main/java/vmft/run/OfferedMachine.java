@@ -159,7 +159,7 @@ public record OfferedMachine(
   /**
    * Asks a replica for its status.
    *
-   * @param patience how long to retry the connection, and how long to wait for the answer
+   * @param patience see {@link RepeatedInquiry#ask}
    * @throws IOException with one line if it does not answer
    */
   public static ReplicaReport status(HostAndPort replica, TlsSettings tls, Duration patience)
@@ -202,12 +202,9 @@ public record OfferedMachine(
               "the hosts of its list publish the ports of this machine; protect it with ./vmft up %s"),
           MachineId.displayName(offer.machine().machine().name()));
     }
-    return prepare(services(given), disk());
-  }
-
-  /** Creates the machine for a disk that is open. */
-  public PreparedMachine prepare(Services services, DiskAttachment disk) {
-    return prepare(create(), services, disk);
+    Services services = services(given);
+    DiskAttachment disk = disk();
+    return prepare(toRestore(), services, disk);
   }
 
   /** Creates a machine that can only be restored. */
@@ -216,7 +213,7 @@ public record OfferedMachine(
   }
 
   /**
-   * @param machine made by {@link #toRestore}
+   * @param machine made by {@link #create} or {@link #toRestore}
    */
   public PreparedMachine prepare(Machine machine, Services services, DiskAttachment disk) {
     MachineIdentity self =
@@ -233,7 +230,8 @@ public record OfferedMachine(
     }
   }
 
-  private Machine create() {
+  /** Creates a machine that boots. */
+  public Machine create() {
     return traced().create(engine());
   }
 

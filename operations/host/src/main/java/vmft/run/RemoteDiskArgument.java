@@ -14,9 +14,8 @@ public record RemoteDiskArgument(NbdUri uri, Mode mode, Optional<NbdUri> levelWi
   public static final String SYNTAX =
       "nbd://HOST[:PORT]/EXPORT[,mode=ro|separate[,from=nbd://...]]";
 
-  /** The first releases said {@code own} for {@code separate}. */
   private static final Pattern PATTERN =
-      Pattern.compile("([^,]+)(?:,mode=(ro|(?:separate|own)(?:,from=([^,]+))?))?");
+      Pattern.compile("([^,]+)(?:,mode=(ro|separate(?:,from=([^,]+))?))?");
 
   /** Who uses the disk, and how. */
   public enum Mode {

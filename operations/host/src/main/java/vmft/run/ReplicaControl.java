@@ -43,6 +43,7 @@ import vmft.log.LogEntry.Command;
 import vmft.log.MachineIdentity;
 import vmft.machine.MachineConfig;
 import vmft.mail.Mailbox;
+import vmft.mail.ServicesReport;
 import vmft.protocol.Objection;
 import vmft.protocol.ReplicaState;
 import vmft.replay.MachineSnapshot;
@@ -133,6 +134,11 @@ public final class ReplicaControl implements Responder, AutoCloseable {
    */
   public void onStock(Responder handler) {
     stock = handler;
+  }
+
+  /** See {@link Mailbox#services}. */
+  public Optional<ServicesReport> services() {
+    return mail.services();
   }
 
   /**

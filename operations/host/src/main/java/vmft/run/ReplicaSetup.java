@@ -17,6 +17,7 @@ import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.machine.VirtioSlots;
 import vmft.mail.Mailbox;
+import vmft.net.BootHold;
 import vmft.replica.ReplicaStatus;
 import vmft.replica.Watchdog;
 import vmft.replica.runtime.NetworkInput;
@@ -86,6 +87,9 @@ public record ReplicaSetup(
       return Network.attach(services, input, tls);
     }
 
+    /** Reports each boot of a machine whose clients are to wait through it. */
+    default void reportBootsTo(Runnable listener) {}
+
     /** What happens to a dead guest; empty if the guest is not watched. */
     default Optional<Watchdog.Cure> cure() {
       return Optional.of(Watchdog.Cure.RESET);
@@ -105,10 +109,21 @@ public record ReplicaSetup(
    */
   public ReplicaEnd run(PreparedMachine prepared, Steps steps, Starter starter)
       throws InterruptedException {
-    NetworkInput input = new NetworkInput(Mailbox::isForged);
-    Mailbox mail = new Mailbox(input::fromHost);
+    BootHold hold = new BootHold(System::nanoTime);
+    NetworkInput input =
+        new NetworkInput(frame -> {
+          boolean isForged = Mailbox.isForged(frame);
+          if (!isForged) {
+            hold.toGuest(frame);
+          }
+          return isForged;
+        });
+    WaitingClients clients = new WaitingClients(hold, input::fromHost);
+    Mailbox mail = new Mailbox(input::fromHost, clients::onBoot);
+    steps.reportBootsTo(clients::onBoot);
     boolean supervised = audience == Audience.PROGRAM || audience == Audience.HOST;
-    try (Machine machine = prepared.machine();
+    try (clients;
+        Machine machine = prepared.machine();
         ReplicaWatch watch =
             new ReplicaWatch(
                 events, audience == Audience.PROGRAM, audience == Audience.VERBOSE_OPERATOR);
@@ -120,7 +135,7 @@ public record ReplicaSetup(
             new ReplicaControl(prepared, connectionOptions, watch, supervised, mail)) {
       control.describe(state -> network.reach(disk, state), opened.address());
       World world =
-          disk.addTo(network.world(opened, mail))
+          disk.addTo(network.world(opened, mail, hold))
               .answering(control)
               .markedIn(tracing.marks())
               .watchedBy(

@@ -123,7 +123,7 @@ public final class TakeoverRehearsal {
     private final PreparedMachine prepared;
     private final NetworkInput input = new NetworkInput(Mailbox::isForged);
     private final ReplicaWatch watch = new ReplicaWatch(event -> {}, false, false);
-    private final Mailbox mail = new Mailbox(input::fromHost);
+    private final Mailbox mail = new Mailbox(input::fromHost, () -> {});
     private final ReplicaControl control;
     private final GatewayClient cable;
 
@@ -175,7 +175,7 @@ public final class TakeoverRehearsal {
 
     @Override
     public CompletionStage<Optional<List<Winner>>> winners(
-        String from, String end, int expected, Duration timeout) {
+        String from, String end, Duration timeout) {
       return CompletableFuture.completedStage(Optional.of(List.of()));
     }
 

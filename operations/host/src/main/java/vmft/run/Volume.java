@@ -42,7 +42,7 @@ import vmft.tls.TlsSettings;
 /**
  * A separate disk in an image file on the replica's host. The guest's requests go straight to the
  * file, which has checksums. New backups ask for the blocks that differ. Operators who make a copy
- * read it over NBD, as do backups of older releases.
+ * read it over NBD.
  */
 public final class Volume implements DiskAttachment {
   /** Name of the export, and identity of every volume: only a join makes two of them a pair. */
@@ -136,7 +136,7 @@ public final class Volume implements DiskAttachment {
    */
   public static Volume join(
       VolumeFiles files,
-      VolumeJoin.Live live,
+      VolumeQuestion.Asker live,
       RemoteDisk expected,
       HostAndPort listen,
       TlsSettings tls) {
@@ -151,7 +151,7 @@ public final class Volume implements DiskAttachment {
         new CopyingDiskLink(
             volume.link,
             expected.bytes(),
-            () -> new VolumeJoin(live, image.checked(), files, tls),
+            () -> new VolumeJoin(live, image.checked(), files),
             line -> volume.events.note(line));
     volume.copy.whenCurrent(requests -> {
       progress.onCopied(requests);

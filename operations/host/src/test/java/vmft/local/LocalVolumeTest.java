@@ -16,6 +16,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import vmft.core.DurableFile;
 import vmft.host.files.Blueprints;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
@@ -125,6 +126,22 @@ class LocalVolumeTest {
     assertThatThrownBy(() -> volume.fit(record(OFF_ON_B))).hasMessageContaining("is cut short");
 
     assertThat(volume.image()).hasSize(4096);
+  }
+
+  @Test
+  void backupReplacesARefusedImageThatWasWrittenOverTheCopy() throws IOException {
+    volume.takeFromHosts(record(OFF_ON_B));
+    write(volume.image(), "cut short");
+    assertThatThrownBy(() -> volume.fit(record(OFF_ON_B))).hasMessageContaining("cut short");
+    Files.delete(volume.image());
+    write(volume.image(), "from a backup");
+    DurableFile.resize(volume.image(), 16 << 20);
+
+    volume.fit(record(OFF_ON_B));
+
+    assertThat(fileOf(ON_B)).hasSize(16 << 20);
+    assertThat(read(fileOf(ON_B))).startsWith("from a backup");
+    assertThat(Files.isSameFile(volume.image(), fileOf(ON_B))).isTrue();
   }
 
   @Test

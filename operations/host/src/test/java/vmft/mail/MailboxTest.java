@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import vmft.core.Daemon;
 import vmft.packet.FrameSink;
@@ -21,7 +22,8 @@ import vmft.testing.HostileInput;
 class MailboxTest {
   private final List<byte[]> network = new ArrayList<>();
   private final BlockingQueue<byte[]> guest = new LinkedBlockingQueue<>();
-  private final Mailbox mailbox = new Mailbox(guest::add);
+  private final AtomicInteger ends = new AtomicInteger();
+  private final Mailbox mailbox = new Mailbox(guest::add, ends::incrementAndGet);
   private final FrameSink card = mailbox.before(network::add);
 
   @Test
@@ -130,5 +132,19 @@ class MailboxTest {
     System.arraycopy(frame, 6, frame, 0, 6);
     frame[frame.length - part.length - 1] = (byte) (more ? 1 : 0);
     return frame;
+  }
+
+  @Test
+  void orderToStopTheServicesIsNoticedBeforeTheGuestHasIt() throws Exception {
+    FutureTask<Void> stop =
+        new FutureTask<>(() -> {
+          GuestCommand.stopServices(mailbox::exchange);
+          return null;
+        });
+    Daemon.start("stop", stop);
+    guest.take();
+    stop.cancel(true);
+
+    assertThat(ends).hasValue(1);
   }
 }

@@ -63,7 +63,7 @@ class MachineOfferTest {
                 " --insecure",
                 new ReplicaWatch(event -> {}, false, false),
                 false,
-                new Mailbox(frame -> {}));
+                new Mailbox(frame -> {}, () -> {}));
         RunningReplica replica =
             RunningReplica.unprotected(
                 LiveStart.powerOn(machine, entry -> {}),

@@ -11,13 +11,6 @@ import vmft.nbd.NbdUri;
 import vmft.run.RemoteDiskArgument.Mode;
 
 class RemoteDiskArgumentTest {
-  @Test
-  void ownIsTheOldWordForSeparate() {
-    for (String rest : new String[] {"", ",from=nbd://other:7/y"}) {
-      assertThat(RemoteDiskArgument.parse("nbd://h/x,mode=own" + rest))
-          .isEqualTo(RemoteDiskArgument.parse("nbd://h/x,mode=separate" + rest));
-    }
-  }
 
   @Test
   void disksAreSharedByDefault() {

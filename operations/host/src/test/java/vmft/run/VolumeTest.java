@@ -21,8 +21,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import vmft.channel.HostAndPort;
 import vmft.core.Term;
 import vmft.core.VmftException;
@@ -56,7 +54,6 @@ class VolumeTest {
   @TempDir private Path folder;
   private final BlockingQueue<String> findings = new LinkedBlockingQueue<>();
   private Path image;
-  private boolean liveIsOlder;
 
   @BeforeEach
   void createImage() throws IOException {
@@ -80,9 +77,7 @@ class VolumeTest {
   }
 
   private Volume join(Path file, Volume live, TlsSettings tls) {
-    Optional<VolumeQuestion.Asker> replica = Optional.of(live::answer);
-    VolumeJoin.Live source = new VolumeJoin.Live(live.uri(), replica.filter(it -> !liveIsOlder));
-    return Volume.join(files(file), source, live.kind(), ANY_PORT, tls);
+    return Volume.join(files(file), live::answer, live.kind(), ANY_PORT, tls);
   }
 
   private static byte[] filled(int value) {
@@ -147,11 +142,8 @@ class VolumeTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void joinOverTlsResizesAnOldImageKeepsHolesAndServesItOnceCurrent(boolean older)
-      throws Exception {
-    liveIsOlder = older;
+  @Test
+  void joinOverTlsResizesAnOldImageKeepsHolesAndServesItOnceCurrent() throws Exception {
     TlsSettings tls =
         TlsSettings.everywhere(
             CertificateAuthority.in(folder.resolve("ca")).certify(List.of("127.0.0.1")));

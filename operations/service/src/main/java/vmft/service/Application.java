@@ -51,6 +51,14 @@ public record Application(
     return new Application(services, ports, routed, all);
   }
 
+  public Application withServices(List<Service> others) {
+    return new Application(others, ports, routed, sysctls);
+  }
+
+  public List<String> names() {
+    return services.stream().map(Service::name).toList();
+  }
+
   public Service service(String name) {
     return services.stream().filter(it -> it.name().equals(name)).findFirst().orElseThrow();
   }

@@ -6,9 +6,8 @@ import vmft.core.Program;
 import vmft.core.VmftException;
 
 /**
- * Which architecture the machine of an application gets, and why. What release 1.1 ran without
- * translation stays riscv64, because scripts may copy programs into it. A machine that exists keeps
- * its architecture, because databases differ in the sign of {@code char}.
+ * Which architecture the machine of an application gets, and why. A machine that exists keeps its
+ * architecture, because databases differ in the sign of {@code char}.
  *
  * @param reason continues "NAME is amd64, "
  */
@@ -20,8 +19,6 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
 
   /** What becomes of the choice if a service has no image for it. */
   public enum Kind {
-    /** Nothing has been asked for, so the machine becomes amd64. */
-    DEFAULT,
     /** The machine becomes riscv64, which can translate. */
     PREFERRED,
     /** The machine keeps its architecture. */
@@ -37,7 +34,7 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
    * @param changes whether an existing machine may get another architecture
    * @param variable the value of {@link #VARIABLE}
    * @param existing that of the machine, if it exists
-   * @param obstacle why not all hosts can run amd64, as in "b runs release 1.1 or earlier"
+   * @param obstacle why not all hosts can run amd64, as in "b cannot run amd64"
    * @param copied the processors of the programs that {@code --copy} brings
    */
   public record Situation(
@@ -83,19 +80,19 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
           "as " + VARIABLE + " says",
           wanted == Processor.AMD64 ? Kind.PREFERRED : Kind.FIXED);
     }
-    if (known.copied.equals(Set.of(Processor.AMD64))) {
+    if (known.copied.contains(Processor.RISCV64)) {
       return new ArchitectureChoice(
-          Processor.AMD64, "because --copy brings a program for it", Kind.PREFERRED);
+          Processor.RISCV64, "because --copy brings a program for it", Kind.FIXED);
     }
     return application.services().stream()
-        .filter(it -> it.source().platform().equals(Optional.of(Processor.AMD64)))
+        .filter(it -> it.source().platform().equals(Optional.of(Processor.RISCV64)))
         .findFirst()
         .map(it ->
             new ArchitectureChoice(
-                Processor.AMD64,
+                Processor.RISCV64,
                 "as the platform of service %s says".formatted(it.name()),
-                Kind.PREFERRED))
-        .orElse(new ArchitectureChoice(Processor.RISCV64, "by default", Kind.DEFAULT));
+                Kind.FIXED))
+        .orElse(new ArchitectureChoice(Processor.AMD64, "by default", Kind.PREFERRED));
   }
 
   /**
@@ -107,9 +104,6 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
    */
   public ArchitectureChoice without(String service) {
     String why = "%s has no image for %s".formatted(service, processor);
-    if (kind == Kind.DEFAULT) {
-      return new ArchitectureChoice(Processor.AMD64, "because " + why, Kind.PREFERRED);
-    }
     if (kind == Kind.PREFERRED) {
       return new ArchitectureChoice(Processor.RISCV64, "because " + why, Kind.FIXED);
     }
@@ -124,7 +118,7 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
   /** How the images of an application can still change this choice; empty if they cannot. */
   public Optional<String> proviso(Application application) {
     boolean isOpen =
-        (kind == Kind.DEFAULT || kind == Kind.PREFERRED)
+        kind == Kind.PREFERRED
             && !application.services().stream()
                 .allMatch(it -> it.source() instanceof Service.Packages);
     return Optional.of(
@@ -139,12 +133,10 @@ public record ArchitectureChoice(Processor processor, String reason, Kind kind) 
    * @param allHaveAmd64 whether each service could have an image for amd64
    */
   public String line(String name, boolean translates, boolean allHaveAmd64) {
-    String advice = "";
-    if (allHaveAmd64 && kind == Kind.DEFAULT) {
-      advice = " Programs that encrypt or use vectors are faster with --arch amd64.";
-    } else if (allHaveAmd64 && translates && kind == Kind.KEPT) {
-      advice = " It is many times faster after an up with --arch amd64 " + CHANGE_OPTION + ".";
-    }
+    String advice =
+        allHaveAmd64 && translates && kind == Kind.KEPT
+            ? " It is many times faster after an up with --arch amd64 " + CHANGE_OPTION + "."
+            : "";
     return "%s is %s, %s.%s".formatted(name, processor, reason, advice);
   }
 }

@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param stopSignal empty for that of its image
  * @param stopTime after which it is killed
  * @param startsFirst whether the container of a new version starts before the old one stops
+ * @param withdraws whether a release that fails is withdrawn if it changes this service
  */
 public record Lifecycle(
     List<Dependency> dependencies,
@@ -24,7 +25,8 @@ public record Lifecycle(
     Duration stopTime,
     List<Hook> afterStart,
     List<Hook> beforeStop,
-    boolean startsFirst) {
+    boolean startsFirst,
+    boolean withdraws) {
   /** Three times Docker's time to stop, because programs are slower here. */
   public static final Lifecycle USUAL =
       new Lifecycle(
@@ -37,6 +39,7 @@ public record Lifecycle(
           Duration.ofSeconds(30),
           List.of(),
           List.of(),
+          false,
           false);
 
   /** Linux numbers them from 1. */
@@ -111,6 +114,7 @@ public record Lifecycle(
         USUAL.stopTime,
         List.of(),
         List.of(),
+        startsFirst,
         startsFirst);
   }
 

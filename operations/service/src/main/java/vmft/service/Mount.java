@@ -1,9 +1,11 @@
 package vmft.service;
 
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.nio.file.Path;
 import java.util.List;
 
 /** Something that a service finds at a path, instead of what its image has there. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME)
 public sealed interface Mount {
   /** Absolute and normal; see {@link #requireTarget}. */
   String target();
@@ -32,7 +34,7 @@ public sealed interface Mount {
 
   /**
    * A file or folder of this host that a Compose file names. If a service may write to it, it is
-   * data, and the machine imports it into its volume once; see {@code guest-images/runtime/data}.
+   * data, which the machine imports into its volume; see {@code guest-images/runtime/data}.
    *
    * @param source absolute; a missing one is an empty folder
    * @param written the source as messages name it

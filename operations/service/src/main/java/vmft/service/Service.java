@@ -1,5 +1,6 @@
 package vmft.service;
 
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -20,6 +21,7 @@ public record Service(
     Networking networking,
     Sandbox sandbox) {
   /** Where its files come from. */
+  @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME)
   public sealed interface Source {
     /** Where the operator has named it, for messages. */
     String origin();
@@ -78,6 +80,10 @@ public record Service(
     public String toString() {
       return "Build[%s]".formatted(context);
     }
+  }
+
+  public Service with(Source source, Launch launch, List<Mount> mounts) {
+    return new Service(name, source, launch, mounts, borrowed, lifecycle, networking, sandbox);
   }
 
   /** The volumes and the host's files that another service mounts. */

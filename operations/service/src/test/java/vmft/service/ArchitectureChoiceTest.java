@@ -30,7 +30,7 @@ class ArchitectureChoiceTest {
             facts.contains("changes"),
             named.apply("variable"),
             named.apply("existing"),
-            Optional.of("b runs release 1.1").filter(it -> facts.contains("old-host")),
+            Optional.of("b cannot run amd64").filter(it -> facts.contains("arm-host")),
             Stream.of(Processor.values())
                 .filter(it -> facts.contains("copied=" + it))
                 .collect(Collectors.toSet())),
@@ -52,12 +52,12 @@ class ArchitectureChoiceTest {
   }
 
   @Test
-  void copiedProgramForAmd64DecidesUnlessAnythingElseDoes() {
-    assertThat(choose("copied=amd64").processor()).isEqualTo(Processor.AMD64);
-    for (String other : List.of("copied", "option", "existing", "variable")) {
-      assertThat(choose("copied=amd64 " + other + "=riscv64").processor())
+  void copiedProgramForRiscv64DecidesUnlessAnythingElseDoes() {
+    assertThat(choose("copied=riscv64 copied=amd64").processor()).isEqualTo(Processor.RISCV64);
+    for (String other : List.of("option", "existing", "variable")) {
+      assertThat(choose("copied=riscv64 " + other + "=amd64").processor())
           .as(other)
-          .isEqualTo(Processor.RISCV64);
+          .isEqualTo(Processor.AMD64);
     }
   }
 
@@ -65,7 +65,7 @@ class ArchitectureChoiceTest {
   void saysWhetherAnImageCanStillChangeIt() {
     Application image = application(new Service.Container("web", Path.of(""), "here"));
     assertThat(choose("nothing").proviso(image))
-        .contains("amd64 if a service has no image for riscv64");
+        .contains("riscv64 if a service has no image for amd64");
     assertThat(choose("variable=amd64").proviso(image))
         .contains("riscv64 if a service has no image for amd64");
     assertThat(choose("existing=riscv64").proviso(image)).isEmpty();
@@ -78,20 +78,21 @@ class ArchitectureChoiceTest {
       delimiter = '|',
       textBlock =
           """
-          nothing                          | 0 | riscv64, by default. Programs that encrypt or use vectors are faster with --arch amd64.
-          nothing                          | 1 | amd64, because db has no image for riscv64.
+          nothing                          | 0 | amd64, by default.
+          nothing                          | 1 | riscv64, because db has no image for amd64.
           nothing                          | 2 | riscv64, because db has no image for amd64.
-          nothing                          | 3 | riscv64, because db has no image for amd64.
+          copied=amd64                     | 0 | amd64, by default.
+          copied=riscv64                   | 1 | riscv64, because --copy brings a program for it.
           option=amd64 variable=riscv64    | 0 | amd64, as --arch says.
           option=riscv64 platform=amd64    | 1 | riscv64, as --arch says.
           variable=amd64                   | 0 | amd64, as VMFT_ARCH says.
           variable=amd64                   | 1 | riscv64, because db has no image for amd64.
           variable=riscv64 platform=amd64  | 1 | riscv64, as VMFT_ARCH says.
-          platform=amd64                   | 0 | amd64, as the platform of service main says.
-          old-host variable=amd64          | 1 | riscv64, because b runs release 1.1.
+          platform=riscv64                 | 1 | riscv64, as the platform of service main says.
+          arm-host variable=amd64          | 1 | riscv64, because b cannot run amd64.
           existing=riscv64 variable=amd64  | 0 | riscv64, as before.
           existing=riscv64 platform=amd64  | 1 | riscv64, as before. It is many times faster after an up with --arch amd64 --change-arch.
-          existing=riscv64 old-host        | 1 | riscv64, as before.
+          existing=riscv64 arm-host        | 1 | riscv64, as before.
           existing=amd64 variable=riscv64  | 0 | amd64, as before.
           existing=riscv64 option=amd64 changes | 0 | amd64, as --arch says.
           """)

@@ -2,14 +2,12 @@ package vmft.replica.runtime;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import com.sun.jna.Function;
-import com.sun.jna.NativeLibrary;
-import com.sun.jna.Platform;
-import com.sun.jna.Pointer;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 
 /**
  * Makes the kernel close a killed replica's connections at once, so that the other replica notices.
@@ -21,7 +19,6 @@ final class MemoryKeeper {
   static final String NAME = "vmft-memory";
 
   private static final Logger LOG = LoggerFactory.getLogger(MemoryKeeper.class);
-  private static final NativeLibrary C = NativeLibrary.getInstance("c");
 
   // System calls of x86-64 Linux, and their arguments.
   private static final int READ = 0;
@@ -37,10 +34,6 @@ final class MemoryKeeper {
   private static final int SHARE_MEMORY = 0x100;
   private static final int KILL = 9;
   private static final int SET_NAME = 15;
-  private static final int READ_WRITE = 3;
-  private static final int READ_EXECUTE = 5;
-  private static final int PRIVATE_ANONYMOUS = 0x22;
-  private static final int CLOSE_ON_EXEC = 0x80000;
 
   private static final long ALL = 0xffff_ffffL;
 
@@ -67,10 +60,7 @@ final class MemoryKeeper {
 
   /** A keeper that cannot close its copies of our files would do harm. */
   private static boolean isSupported() {
-    return Platform.isLinux()
-        && Platform.isIntel()
-        && Platform.is64Bit()
-        && call("syscall", (long) CLOSE_RANGE, ALL, ALL, 0L) == 0;
+    return Native.IS_X86_64 && Libc.SYSCALL.call(CLOSE_RANGE, ALL, ALL, 0) == 0;
   }
 
   /**
@@ -79,31 +69,25 @@ final class MemoryKeeper {
   private static int create() {
     long data = map();
     long code = map();
-    if (data == -1 || code == -1 || call("pipe2", data, CLOSE_ON_EXEC) != 0) {
+    int[] pipe = new int[2];
+    if (data < 0 || code < 0 || Libc.PIPE2.call(pipe, Libc.O_CLOEXEC) != 0) {
       return -1;
     }
-    int readable = new Pointer(data).getInt(0);
-    int writable = new Pointer(data).getInt(4);
-    byte[] program = program(data, readable);
-    new Pointer(code).write(0, program, 0, program.length);
+    Native.at(code, PAGE).put(program(data, pipe[0]));
     int keeper =
-        call("mprotect", code, (long) PAGE, READ_EXECUTE) == 0
-            ? Function.getFunction(new Pointer(code)).invokeInt(new Object[0])
+        Libc.MPROTECT.call(code, PAGE, Libc.PROT_READ | Libc.PROT_EXEC) == 0
+            ? (int) Native.run(code, 0, 0)
             : -1;
-    call("close", readable);
+    Libc.CLOSE.call(pipe[0]);
     if (keeper < 0) {
-      call("close", writable);
+      Libc.CLOSE.call(pipe[1]);
     } // else the kernel closes it with our other files when we die, which wakes the keeper
     return keeper;
   }
 
   private static long map() {
-    return C.getFunction("mmap")
-        .invokeLong(new Object[] {0L, (long) PAGE, READ_WRITE, PRIVATE_ANONYMOUS, -1, 0L});
-  }
-
-  private static int call(String function, Object... arguments) {
-    return C.getFunction(function).invokeInt(arguments);
+    int protection = Libc.PROT_READ | Libc.PROT_WRITE;
+    return Libc.MMAP.call(0, PAGE, protection, Libc.MAP_PRIVATE_ANONYMOUS, -1, 0);
   }
 
   /**
@@ -116,9 +100,9 @@ final class MemoryKeeper {
     long oldMask = data + 72;
     long delay = data + 80;
     long name = data + 96;
-    new Pointer(mask).setLong(0, -1);
-    new Pointer(delay).setLong(8, DELAY_NANOS);
-    new Pointer(name).write(0, NAME.getBytes(US_ASCII), 0, NAME.length());
+    Native.at(mask, Long.BYTES).putLong(-1);
+    Native.at(delay, 2 * Long.BYTES).putLong(Long.BYTES, DELAY_NANOS);
+    Native.at(name, NAME.length()).put(NAME.getBytes(US_ASCII));
     ByteBuffer code = ByteBuffer.allocate(PAGE).order(ByteOrder.LITTLE_ENDIAN);
     systemCall(code, SIGNAL_MASK, BLOCK, mask, oldMask, 8);
     systemCall(code, CLONE, SHARE_MEMORY | KILL, data + PAGE, 0, 0);

@@ -113,8 +113,7 @@ public final class TermClaimer implements AutoCloseable {
   void readHolder(MachineId machine, Consumer<Optional<TermHolder>> answer) {
     var unused =
         arbiter
-            .thenCompose(
-                service -> service.winners(machine.name(), machine.name() + "!", 1, timeout))
+            .thenCompose(service -> service.winners(machine.name(), machine.name() + "!", timeout))
             .thenApply(found -> found.map(TermClaimer::holderOf))
             .exceptionally(failure -> Optional.empty())
             .thenAccept(answer);

@@ -30,6 +30,7 @@ import vmft.replay.ScriptedMachine;
 import vmft.replica.LiveReplica;
 import vmft.replica.LiveStart;
 import vmft.replica.RecordedPorts;
+import vmft.testing.Wait;
 
 /** The guest waits for an interrupt, so its replica sleeps whenever nothing arrives. */
 @Timeout(120)
@@ -105,9 +106,7 @@ class ReplicaAgentTest {
         long before = primary.status().tolerance().silenceLimitNanos();
         primary.deposit((to, now) -> to.onMessage(ReplicaId.NONE, news, now));
 
-        while (primary.status().tolerance().silenceLimitNanos() == before) {
-          TimeUnit.MILLISECONDS.sleep(1);
-        }
+        Wait.until(() -> primary.status().tolerance().silenceLimitNanos() != before);
         assertThat(primary.status().tolerance().silenceLimitNanos())
             .isEqualTo(TimeUnit.MILLISECONDS.toNanos(millis));
       }

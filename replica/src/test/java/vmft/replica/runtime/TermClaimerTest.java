@@ -27,7 +27,7 @@ final class TermClaimerTest {
 
     @Override
     public CompletionStage<Optional<List<Winner>>> winners(
-        String from, String end, int expected, Duration timeout) {
+        String from, String end, Duration timeout) {
       throw new AssertionError("only a replica with a name reads");
     }
 

@@ -23,7 +23,6 @@ public final class ServerHandshake {
 
   private final Exports exports;
   private final boolean tls;
-  private final boolean plainClients;
   private boolean greeted;
   private boolean noZeroes;
   private boolean encrypted;
@@ -62,13 +61,11 @@ public final class ServerHandshake {
   }
 
   /**
-   * @param tls whether clients can use TLS
-   * @param plainClients whether they can also do without
+   * @param tls whether clients must use TLS
    */
-  public ServerHandshake(Exports exports, boolean tls, boolean plainClients) {
+  public ServerHandshake(Exports exports, boolean tls) {
     this.exports = exports;
     this.tls = tls;
-    this.plainClients = plainClients;
   }
 
   /** The server's first message. */
@@ -95,7 +92,7 @@ public final class ServerHandshake {
 
   private Step answer(Option option) {
     boolean allowedWithoutTls = option.code() == Option.STARTTLS || option.code() == Option.ABORT;
-    if (tls && !plainClients && !encrypted && !allowedWithoutTls) {
+    if (tls && !encrypted && !allowedWithoutTls) {
       return refuse(option, OptionReply.ERR_TLS_REQD, "this server requires TLS; use nbds://");
     }
     return switch (option) {

@@ -1,8 +1,5 @@
 package vmft.nbd.sparse;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Native;
-import com.sun.jna.Platform;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
@@ -17,6 +14,8 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.UncachedFile;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
 
 /**
  * A file whose holes can be found and made. Thread-safe. Systems and file systems without holes are
@@ -30,8 +29,15 @@ public final class SparseFile implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(SparseFile.class);
 
   /** Errors of file systems that lack a feature. Some return EINVAL. */
-  private static final Set<Integer> UNSUPPORTED = Set.of(Libc.EOPNOTSUPP, Libc.ENOSYS, Libc.EINVAL);
+  private static final Set<Integer> UNSUPPORTED =
+      Set.of(Errno.EOPNOTSUPP, Errno.ENOSYS, Errno.EINVAL);
 
+  private static final int FALLOC_FL_KEEP_SIZE = 1;
+  private static final int FALLOC_FL_PUNCH_HOLE = 1 << 1;
+  private static final int FALLOC_FL_ZERO_RANGE = 1 << 4;
+  private static final int SEEK_END = 2;
+  private static final int SEEK_DATA = 3;
+  private static final int SEEK_HOLE = 4;
   private static final int NO_DESCRIPTOR = -1;
 
   private final Path path;
@@ -85,17 +91,15 @@ public final class SparseFile implements Closeable {
    * @param key identifies the file, because the path may name another one by now
    */
   static int openDescriptor(Path path, Object key, boolean readOnly) {
+    int access = readOnly ? Libc.O_RDONLY : Libc.O_RDWR;
     try {
-      if (Platform.isLinux() && Platform.is64Bit()) { // offsets have 64 bits only there
-        int access = readOnly ? Libc.O_RDONLY : Libc.O_RDWR;
-        int opened = Libc.open(path.toString(), access | Libc.O_CLOEXEC);
-        if (refersTo(opened, key)) {
-          return opened;
-        }
-        Libc.close(opened);
+      int opened = Libc.OPEN.require(path.toString(), access | Libc.O_CLOEXEC);
+      if (refersTo(opened, key)) {
+        return opened;
       }
-    } catch (LastErrorException | LinkageError e) { // LinkageError: JNA does not work here
-      LOG.info("{}: holes are not supported: {}", path, e.toString());
+      Libc.CLOSE.call(opened);
+    } catch (Errno e) {
+      LOG.info("{}: holes are not supported: {}", path, e.getMessage());
     }
     return NO_DESCRIPTOR;
   }
@@ -123,7 +127,7 @@ public final class SparseFile implements Closeable {
    * @return false if that is not supported; the file is then unchanged
    */
   public boolean punch(long offset, long length) throws IOException {
-    return allocate("punch holes", Libc.FALLOC_FL_PUNCH_HOLE, offset, length);
+    return allocate("punch holes", FALLOC_FL_PUNCH_HOLE, offset, length);
   }
 
   /**
@@ -132,13 +136,14 @@ public final class SparseFile implements Closeable {
    * @return false if that is not supported; the file is then unchanged
    */
   public boolean zero(long offset, long length) throws IOException {
-    return allocate("zero ranges", Libc.FALLOC_FL_ZERO_RANGE, offset, length);
+    return allocate("zero ranges", FALLOC_FL_ZERO_RANGE, offset, length);
   }
 
   private boolean allocate(String what, int mode, long offset, long length) throws IOException {
-    int keepingSize = mode | Libc.FALLOC_FL_KEEP_SIZE;
+    int keepingSize = mode | FALLOC_FL_KEEP_SIZE;
     return length == 0 // which the kernel rejects
-        || call(what, file -> Libc.fallocate(file, keepingSize, offset, length)).isPresent();
+        || call(what, file -> Libc.FALLOCATE.require(file, keepingSize, offset, length))
+            .isPresent();
   }
 
   /**
@@ -148,7 +153,9 @@ public final class SparseFile implements Closeable {
    */
   public void dropCache(long offset, long length) throws IOException {
     var unused =
-        call("drop pages", file -> Libc.posix_fadvise(file, offset, length, Libc.FADV_DONTNEED));
+        call(
+            "drop pages",
+            file -> Libc.POSIX_FADVISE.call(file, offset, length, Libc.FADV_DONTNEED));
   }
 
   /** The extent at an offset within the file; empty if that is not supported. */
@@ -157,7 +164,7 @@ public final class SparseFile implements Closeable {
   }
 
   private static Extent extentAt(int file, long offset) {
-    long hole = Libc.lseek(file, offset, Libc.SEEK_HOLE);
+    long hole = Errno.check(Libc.LSEEK.call(file, offset, SEEK_HOLE));
     if (hole > offset) {
       return new Extent(false, hole);
     }
@@ -169,10 +176,10 @@ public final class SparseFile implements Closeable {
 
   private static long nextData(int file, long offset) {
     try {
-      return Libc.lseek(file, offset, Libc.SEEK_DATA);
-    } catch (LastErrorException e) {
-      if (e.getErrorCode() == Libc.ENXIO) { // no data follows
-        return Libc.lseek(file, 0, Libc.SEEK_END);
+      return Errno.check(Libc.LSEEK.call(file, offset, SEEK_DATA));
+    } catch (Errno e) {
+      if (e.number() == Errno.ENXIO) { // no data follows
+        return Errno.check(Libc.LSEEK.call(file, 0, SEEK_END));
       }
       throw e;
     }
@@ -180,7 +187,7 @@ public final class SparseFile implements Closeable {
 
   @FunctionalInterface
   private interface Call<T> {
-    T on(int file) throws LastErrorException;
+    T on(int file);
   }
 
   /** Makes a call unless it is unsupported, which is logged and remembered. */
@@ -191,12 +198,12 @@ public final class SparseFile implements Closeable {
       }
       try {
         return Optional.of(call.on(descriptor));
-      } catch (LastErrorException e) {
-        if (UNSUPPORTED.contains(e.getErrorCode())) {
+      } catch (Errno e) {
+        if (UNSUPPORTED.contains(e.number())) {
           LOG.info("{}: the file system cannot {}: {}", path, what, e.getMessage());
           unsupported.add(what);
-        } else if (e.getErrorCode() != Libc.EINTR) {
-          boolean cut = e.getErrorCode() == Libc.ENXIO;
+        } else if (e.number() != Errno.EINTR) {
+          boolean cut = e.number() == Errno.ENXIO;
           throw new IOException(
               "%s: cannot %s: %s"
                   .formatted(path, what, cut ? "the file was truncated" : e.getMessage()),
@@ -217,43 +224,8 @@ public final class SparseFile implements Closeable {
 
   private synchronized void closeDescriptor() {
     if (descriptor != NO_DESCRIPTOR) {
-      Libc.close(descriptor);
+      Libc.CLOSE.call(descriptor);
       descriptor = NO_DESCRIPTOR;
     }
-  }
-
-  /** System calls, with constants from the kernel's uapi headers. */
-  private static final class Libc {
-    static final int O_RDONLY = 0;
-    static final int O_RDWR = 2;
-    static final int O_CLOEXEC = 0x80000;
-    static final int FALLOC_FL_KEEP_SIZE = 1;
-    static final int FALLOC_FL_PUNCH_HOLE = 1 << 1;
-    static final int FALLOC_FL_ZERO_RANGE = 1 << 4;
-    static final int FADV_DONTNEED = 4;
-    static final int SEEK_END = 2;
-    static final int SEEK_DATA = 3;
-    static final int SEEK_HOLE = 4;
-    static final int EINTR = 4;
-    static final int ENXIO = 6;
-    static final int EINVAL = 22;
-    static final int ENOSYS = 38;
-    static final int EOPNOTSUPP = 95;
-
-    static {
-      Native.register(Libc.class, "c");
-    }
-
-    static native int open(String path, int flags) throws LastErrorException;
-
-    static native int fallocate(int fd, int mode, long offset, long length)
-        throws LastErrorException;
-
-    /** Returns its error, which may be ignored. */
-    static native int posix_fadvise(int fd, long offset, long length, int advice);
-
-    static native long lseek(int fd, long offset, int whence) throws LastErrorException;
-
-    static native int close(int fd) throws LastErrorException;
   }
 }

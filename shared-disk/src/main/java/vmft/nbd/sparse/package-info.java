@@ -1,2 +1,2 @@
-/** Files with holes: the Linux calls that Java lacks, through JNA. */
+/** Files with holes: the Linux calls that Java lacks. */
 package vmft.nbd.sparse;

@@ -30,6 +30,7 @@ import vmft.nbd.store.OwnerFile;
 import vmft.nbd.wire.NbdError;
 import vmft.nbd.wire.Request;
 import vmft.testing.RecordedFolder;
+import vmft.testing.Wait;
 
 @Timeout(300)
 final class ExportTest {
@@ -195,9 +196,7 @@ final class ExportTest {
               }
             },
             Daemon.executor("test"));
-    while (!kinds().contains(ServerEvent.Kind.SHUT_OUT)) {
-      Thread.onSpinWait();
-    }
+    Wait.until(() -> kinds().contains(ServerEvent.Kind.SHUT_OUT));
     Outcome second =
         runner(old).run(new Request(Request.WRITE, 2, 1, 1), ByteBuffer.wrap(new byte[] {2}));
     assertThat(second.error()).isEqualTo(NbdError.EPERM);
@@ -241,9 +240,8 @@ final class ExportTest {
               }
             },
             Daemon.executor("test"));
-    while (events.stream().filter(it -> it.kind() == ServerEvent.Kind.SHUT_OUT).count() < 1) {
-      Thread.onSpinWait();
-    }
+    Wait.until(
+        () -> events.stream().filter(it -> it.kind() == ServerEvent.Kind.SHUT_OUT).count() >= 1);
     assertThat(opening).isNotDone();
     store.release();
     assertThat(running.get().ok()).isTrue();

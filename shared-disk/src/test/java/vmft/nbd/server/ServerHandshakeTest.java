@@ -40,7 +40,7 @@ final class ServerHandshakeTest {
   }
 
   private ServerHandshake greeted(boolean tls) throws ProtocolException {
-    ServerHandshake fresh = new ServerHandshake(exports, tls, false);
+    ServerHandshake fresh = new ServerHandshake(exports, tls);
     assertThat(fresh.next(Greeting.encodeClient(Greeting.FIXED_NEWSTYLE))).isEmpty();
     return fresh;
   }
@@ -209,7 +209,7 @@ final class ServerHandshakeTest {
     HostileInput.from(Arrays.copyOf(options.array(), options.position()))
         .refusedWith(ProtocolException.class)
         .feedTo(bytes -> {
-          ServerHandshake fresh = new ServerHandshake(exports, false, true);
+          ServerHandshake fresh = new ServerHandshake(exports, false);
           ByteBuffer in = ByteBuffer.wrap(bytes);
           for (boolean more = true; more; ) {
             more = fresh.next(in).isPresent();

@@ -11,7 +11,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -27,6 +26,7 @@ import vmft.nbd.client.netty.TestServer;
 import vmft.nbd.sparse.Allocated;
 import vmft.nbd.store.DiskCopy.Progress;
 import vmft.nbd.wire.ChunkPayload.Extent;
+import vmft.testing.Wait;
 
 final class DiskCopyTest {
   private static final int BLOCK = BlockDigest.BLOCK_BYTES;
@@ -195,11 +195,7 @@ final class DiskCopyTest {
   }
 
   private static void await(AtomicLong number, long least) {
-    long giveUpAt = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (number.get() < least) {
-      assertThat(System.nanoTime()).as("waits for %d", least).isLessThan(giveUpAt);
-      Thread.onSpinWait();
-    }
+    Wait.until(() -> number.get() >= least);
   }
 
   @Test

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -20,6 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.ClientId;
@@ -40,6 +42,9 @@ import vmft.tls.TlsSettings;
 public final class ArbiterServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ArbiterServer.class);
   private static final long CHECK_MILLIS = 500;
+
+  /** The interval between two checks while a start waits for this server to join its group. */
+  private static final long JOIN_MILLIS = 40;
 
   /** The interval between two checks while this server is quiet. */
   private static final long QUIET_CHECK_MILLIS = 2000;
@@ -253,9 +258,9 @@ public final class ArbiterServer implements AutoCloseable {
     if (membership != null) {
       internals.warnings().forEach(notes);
       repeat(() -> quiet = requests.checkQuiet());
-      repeat(membership::check);
+      repeat(membership::check, () -> membership.isAboutToJoin() ? JOIN_MILLIS : checkMillis());
       internals.proxies.ifPresent(it -> repeat(new PeerAddresses(server, it)::check));
-      repeat(new Sweeper(server, group, tls, limits.textGrace())::check);
+      repeat(new Sweeper(server, limits.textGrace())::check);
     }
   }
 
@@ -294,7 +299,15 @@ public final class ArbiterServer implements AutoCloseable {
     void run() throws IOException;
   }
 
+  private long checkMillis() {
+    return quiet ? QUIET_CHECK_MILLIS : CHECK_MILLIS;
+  }
+
   private void repeat(Task task) {
+    repeat(task, this::checkMillis);
+  }
+
+  private void repeat(Task task, LongSupplier pauseMillis) {
     Runnable safely =
         () -> {
           try {
@@ -302,10 +315,9 @@ public final class ArbiterServer implements AutoCloseable {
           } catch (IOException | RuntimeException e) {
             LOG.info("{} tries again", member, e);
           }
-          repeat(task);
+          repeat(task, pauseMillis);
         };
-    var unused =
-        timer.schedule(safely, quiet ? QUIET_CHECK_MILLIS : CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = timer.schedule(safely, pauseMillis.getAsLong(), TimeUnit.MILLISECONDS);
   }
 
   /** Ratis would end the process if it cannot listen, so check first. */
@@ -359,6 +371,10 @@ public final class ArbiterServer implements AutoCloseable {
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  void found(UUID group) throws IOException {
+    membership.found(group);
   }
 
   /** Whether the group of its cluster counts on this replica. */

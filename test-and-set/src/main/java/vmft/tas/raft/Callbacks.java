@@ -85,13 +85,8 @@ final class Callbacks implements AutoCloseable {
 
   /** What has become of either request. */
   static Reached outcome(Frame answer, Throwable failure) {
-    if (failure != null) {
-      return RaftSettings.rootCause(failure) instanceof ServerConnection.OldRelease
-          ? Reached.UNKNOWN
-          : Reached.SILENT;
-    }
-    if (answer.code() != Frame.Status.DONE) {
-      return Reached.UNKNOWN;
+    if (failure != null || answer.code() != Frame.Status.DONE) {
+      return Reached.SILENT;
     }
     int code = answer.body().length == 0 ? -1 : answer.body()[0];
     return code >= 0 && code < Reached.NOBODY.ordinal() ? Reached.values()[code] : Reached.NOBODY;
@@ -122,10 +117,7 @@ final class Callbacks implements AutoCloseable {
     if (listed.equals(named)) {
       return isAddressOf(listed, source) ? Reached.SAME_SOURCE : Reached.NOBODY;
     }
-    // An earlier release at the listed address is the host, so that has not moved.
-    return there != Reached.UNKNOWN && ask(named, seen) == Reached.HERE
-        ? Reached.NEW_ADDRESS
-        : Reached.NOBODY;
+    return ask(named, seen) == Reached.HERE ? Reached.NEW_ADDRESS : Reached.NOBODY;
   }
 
   /** Whether another computer answers under this host's name there. Blocks for some seconds. */

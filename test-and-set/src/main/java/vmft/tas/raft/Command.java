@@ -25,7 +25,6 @@ import vmft.tas.Transaction;
  *
  * <pre>
  * command:  version u8 = 1 | kind u8 = 1 or 2 | claim
- *           version u8 = 1 | kind u8 = 3 | machine name | most u16
  *           version u8 = 1 | kind u8 = 4 | count u8 | count × digest
  *           version u8 = 1 | kind u8 = 5 | count u8 | count × claim | conditions
  * claim:    machine name | number of the term - 1, i64 | claimant name
@@ -33,8 +32,10 @@ import vmft.tas.Transaction;
  * name:     length u8 | UTF-8
  * </pre>
  *
- * A client's request is a command, followed by the key of each claim's machine (16 bytes; zeros if
- * there is none). The leader checks the keys, and the log does not contain them.
+ * Old logs also have the kind 3, a read. Like every entry that is no command, it changes nothing.
+ *
+ * <p>A client's request is a command, followed by the key of each claim's machine (16 bytes; zeros
+ * if there is none). The leader checks the keys, and the log does not contain them.
  *
  * <p>A request for one claim with conditions has the form that a leader of release 1.3 knows:
  *
@@ -74,7 +75,7 @@ sealed interface Command {
     return switch (this) {
       case Set(Claim claim) -> Optional.of(Transaction.of(claim));
       case Commit(Transaction transaction) -> Optional.of(transaction);
-      case Probe _, Read _, Free _ -> Optional.empty();
+      case Probe _, Free _ -> Optional.empty();
     };
   }
 
@@ -89,26 +90,6 @@ sealed interface Command {
     /** A probe that fits every client: it names a machine that does not exist. */
     static Probe create() {
       return new Probe(new Claim(new Term(MachineId.create("probe"), 1), "probe"));
-    }
-  }
-
-  /**
-   * Reads won claims, sorted by the names of their machines. Like a probe it is a log entry, so the
-   * answer is never out of date. Only for old servers and old clients; see {@link Mirror}.
-   *
-   * @param from the first name; may be empty, and the machine need not exist
-   * @param most 1 to {@link #MAX}
-   */
-  record Read(String from, int most) implements Command {
-    static final byte KIND = 3;
-
-    /** The most claims in one answer. At 520 bytes each, they fit into a message of gRPC. */
-    static final int MAX = 1000;
-
-    public Read {
-      if (most < 1 || most > MAX) {
-        throw new IllegalArgumentException("most=" + most);
-      }
     }
   }
 
@@ -132,9 +113,7 @@ sealed interface Command {
     /** The replica could not decode the command and changed nothing. */
     REFUSED(4),
     /** The replicas keep the claims of too many machines already. */
-    FULL(5),
-    /** Answers a read. Claims follow, as in a snapshot. */
-    CLAIMS(6);
+    FULL(5);
 
     final byte code;
 
@@ -165,10 +144,6 @@ sealed interface Command {
     switch (this) {
       case Set(Claim claim) -> putClaim(out.put(Set.KIND), claim);
       case Probe(Claim claim) -> putClaim(out.put(Probe.KIND), claim);
-      case Read(String from, int most) -> {
-        putName(out.put(Read.KIND), "machine", from, 0);
-        out.putShort((short) most);
-      }
       case Free(List<String> digests) -> {
         out.put(Free.KIND).put((byte) digests.size());
         digests.forEach(digest -> out.put(HexFormat.of().parseHex(digest)));
@@ -217,11 +192,11 @@ sealed interface Command {
       return switch (kind) {
         case Set.KIND -> new Set(getClaim(in));
         case Probe.KIND -> new Probe(getClaim(in));
-        case Read.KIND -> getRead(in);
         case Free.KIND -> getFree(in);
         case Commit.KIND -> getCommit(in);
         default ->
-            throw new MalformedCommandException("expected command kind 1 to 5, found " + kind);
+            throw new MalformedCommandException(
+                "expected command kind 1, 2, 4 or 5, found " + kind);
       };
     } catch (BufferUnderflowException e) {
       throw new MalformedCommandException(
@@ -269,16 +244,6 @@ sealed interface Command {
       throw new MalformedCommandException("expected the number before a term, found " + before);
     }
     return new Claim(new Term(machine, before + 1), getName(in, "claimant", 1));
-  }
-
-  private static Read getRead(ByteBuffer in) throws MalformedCommandException {
-    String from = getName(in, "machine", 0);
-    int most = Short.toUnsignedInt(in.getShort());
-    if (most < 1 || most > Read.MAX) {
-      throw new MalformedCommandException(
-          "expected to read 1 to " + Read.MAX + " claims, found " + most);
-    }
-    return new Read(from, most);
   }
 
   private static Free getFree(ByteBuffer in) throws MalformedCommandException {
@@ -344,13 +309,13 @@ sealed interface Command {
     throw new MalformedCommandException("expected one claim after the conditions");
   }
 
-  /** Whose keys the client needs. Everyone may read. */
+  /** Whose keys the client needs. */
   private List<MachineId> machines() {
     return switch (this) {
       case Set(Claim claim) -> List.of(claim.term().machine());
       case Probe(Claim claim) -> List.of(claim.term().machine());
       case Commit(Transaction all) -> all.claims().stream().map(it -> it.term().machine()).toList();
-      case Read _, Free _ -> List.of(MachineId.of(""));
+      case Free _ -> List.of();
     };
   }
 

@@ -17,9 +17,9 @@ import java.util.UUID;
  * </pre>
  *
  * <p>The same port carries the gRPC of Apache Ratis. With TLS, a client offers {@link #PROTOCOL}
- * and {@code h2} (ALPN), and the server looks for the first name. A malformed frame ends the
- * connection, and so does a 65th unanswered request. A server declines codes that it does not know,
- * and requests for another group, except GROUP, CALL_BACK, IDENTIFY and EXAMINE.
+ * (ALPN), and the server looks for that name. A malformed frame ends the connection, and so does a
+ * 65th unanswered request. A server declines codes that it does not know, and requests for another
+ * group, except GROUP, CALL_BACK, IDENTIFY and EXAMINE.
  *
  * <ul>
  *   <li>GROUP ignores its body; a {@link LinkProbe} sends 2 KiB.
@@ -31,10 +31,6 @@ import java.util.UUID;
  *   <li>EXAMINE has the JSON of {@code Examiner.Question}, and its answer that of {@code
  *       HostReport}.
  * </ul>
- *
- * <p>A server of the fourth preview or earlier greets with the SETTINGS of HTTP/2 instead; see
- * {@link OldServers}. Every server accepts commands through gRPC, so clients of those releases keep
- * working.
  *
  * @param id chosen by the client. Answers repeat it, and arrive in any order.
  * @param code a {@link Kind} in a request, a {@link Status} in an answer
@@ -52,7 +48,7 @@ record Frame(int id, byte code, UUID group, byte[] body) {
   /** A transaction with all its conditions has less than 5 KiB. */
   static final int MAX_REQUEST_BYTES = 64 << 10;
 
-  /** {@link Command.Read#MAX} claims and the times of a full table have about half of it. */
+  /** {@link Mirror#MAX_CLAIMS} claims and the times of a full table have about half of it. */
   static final int MAX_ANSWER_BYTES = 2 << 20;
 
   private static final int HEADER_BYTES = Integer.BYTES + 1 + 2 * Long.BYTES;

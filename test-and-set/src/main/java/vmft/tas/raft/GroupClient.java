@@ -28,7 +28,6 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.SetConfigurationRequest.Mode;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
-import org.apache.ratis.protocol.exceptions.GroupMismatchException;
 import org.apache.ratis.protocol.exceptions.RaftException;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -41,16 +40,13 @@ import vmft.tls.TlsSettings;
 
 /**
  * Connections of Ratis to the replicas of a group. Each method talks to one replica: other replicas
- * ask about its Raft group or change the members, and clients send commands to {@link OldServers}.
+ * ask about its Raft group, or change the members.
  */
 final class GroupClient implements AutoCloseable {
 
   private final ArbiterGroup group;
   private final ClientId clientId = ClientId.randomId();
   private final RaftClientRpc rpc;
-
-  /** The Raft group of each replica of a cluster that has told it. */
-  private final Map<RaftPeerId, RaftGroupId> raftGroups = new ConcurrentHashMap<>();
 
   private final Map<RaftPeerId, Connection> connections = new ConcurrentHashMap<>();
   private final Duration timeout;
@@ -96,44 +92,22 @@ final class GroupClient implements AutoCloseable {
   }
 
   /**
-   * Sends a command and waits for the reply.
-   *
-   * @throws RaftException if the replica answered that it cannot serve the request
-   * @throws IOException if the replica did not answer; a later call may open a new connection
-   */
-  ByteBuffer execute(Member member, RaftGroupId raftGroup, byte[] command) throws IOException {
-    return send(member, raftGroup, command, RaftClientRequest.writeRequestType());
-  }
-
-  /** The Raft group of a replica, as last heard. Throws as {@link #execute} does. */
-  RaftGroupId raftGroupOf(Member member) throws IOException {
-    RaftPeerId replica = RaftPeerId.valueOf(member.id());
-    RaftGroupId known =
-        group.cluster().isEmpty() ? RaftSettings.groupId(group) : raftGroups.get(replica);
-    return known != null ? known : call(replica, () -> learnRaftGroup(replica));
-  }
-
-  /**
    * Asks a replica of a cluster about its Raft group.
    *
-   * @return empty if it runs an earlier release
    * @throws IOException if it does not answer, or is not in that group
    */
-  Optional<Standing> standing(
-      Member member, RaftGroupId raftGroup, Optional<Standing.Caller> caller) throws IOException {
+  Standing standing(Member member, RaftGroupId raftGroup, Optional<Standing.Caller> caller)
+      throws IOException {
     byte[] question = Standing.question(caller);
-    ByteBuffer answer =
-        send(member, raftGroup, question, RaftClientRequest.staleReadRequestType(-1));
+    ByteBuffer answer = send(member, raftGroup, question);
     try {
-      return answer.hasRemaining() ? Optional.of(Standing.decode(answer)) : Optional.empty();
+      return Standing.decode(answer);
     } catch (Command.MalformedCommandException e) {
       throw new RaftException(e.getMessage(), e);
     }
   }
 
-  private ByteBuffer send(
-      Member member, RaftGroupId raftGroup, byte[] content, RaftClientRequest.Type type)
-      throws IOException {
+  private ByteBuffer send(Member member, RaftGroupId raftGroup, byte[] content) throws IOException {
     RaftPeerId replica = RaftPeerId.valueOf(member.id());
     RaftClientRequest request =
         RaftClientRequest.newBuilder()
@@ -142,7 +116,7 @@ final class GroupClient implements AutoCloseable {
             .setLeaderId(replica)
             .setCallId(CallId.getAndIncrement())
             .setMessage(Message.valueOf(ByteString.copyFrom(content)))
-            .setType(type)
+            .setType(RaftClientRequest.staleReadRequestType(-1))
             .build();
     Message answer = call(replica, () -> succeeded(rpc.sendRequest(request))).getMessage();
     return (answer == null ? Message.EMPTY : answer).getContent().asReadOnlyByteBuffer();
@@ -156,9 +130,6 @@ final class GroupClient implements AutoCloseable {
       T answer = call.get();
       connection.onAnswer();
       return answer;
-    } catch (GroupMismatchException e) {
-      raftGroups.remove(replica);
-      throw e;
     } catch (RaftException e) {
       connection.onAnswer();
       throw e;
@@ -178,19 +149,9 @@ final class GroupClient implements AutoCloseable {
     return reply;
   }
 
-  static boolean isTimeout(IOException e) {
+  private static boolean isTimeout(IOException e) {
     return Status.fromThrowable(e).getCode() == Status.Code.DEADLINE_EXCEEDED
         || RaftSettings.rootCause(e) instanceof TimeoutException;
-  }
-
-  /** A cluster has another Raft group after each first start, so its replicas have to tell it. */
-  private RaftGroupId learnRaftGroup(RaftPeerId replica) throws IOException {
-    RaftGroupId told = askForGroup(replica);
-    if (told == null) {
-      throw new RaftException("it has not joined the other hosts yet");
-    }
-    raftGroups.put(replica, told);
-    return told;
   }
 
   /**

@@ -53,13 +53,13 @@ final class HomeGroup {
     if (self.isEmpty()) {
       return;
     }
-    Optional<Standing> own;
+    Standing own;
     try {
       own = client.standing(self.get(), group);
     } catch (IOException e) {
       throw new Servers.Declined("it belongs to another arbiter than this host");
     }
-    if (own.filter(it -> it.setAside().contains(former)).isPresent()) {
+    if (own.setAside().contains(former)) {
       synchronized (this) {
         termsAreVoid = keepsTerms;
       }

@@ -1,8 +1,10 @@
 package vmft.tas.raft;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -92,6 +94,24 @@ public final class HostArbiter implements AutoCloseable {
               cluster, tls, id, directory, silence, () -> admitted, notes, this::onChange);
       server.examineWith(question -> examiner.apply(question));
       var unused = server.removed().thenAccept(removed::complete);
+    }
+  }
+
+  /** Returns the id for {@link #found}. */
+  public static UUID newGroup() {
+    return Founding.newId(System.currentTimeMillis(), UUID.randomUUID());
+  }
+
+  /**
+   * Starts the group with all hosts as its members, which saves adding them one by one. Only for
+   * hosts that one process has just created, and starts with the same id. If it is cut short, that
+   * process must create them anew.
+   */
+  public void found(UUID group) {
+    try {
+      server.found(group);
+    } catch (IOException e) {
+      notes.accept("%s waits to be added to the arbiter: %s".formatted(id, e.getMessage()));
     }
   }
 

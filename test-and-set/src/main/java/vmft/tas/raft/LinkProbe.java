@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
 import vmft.core.Daemon;
-import vmft.tas.Reached;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Frame.Kind;
 import vmft.tls.TlsSettings;
@@ -78,7 +77,7 @@ public final class LinkProbe implements AutoCloseable {
     }
   }
 
-  /** Blocks. Any answer counts, also a refusal and the greeting of an earlier release. */
+  /** Blocks. Any answer counts, also a refusal. */
   public boolean reaches(ArbiterGroup group, String id) {
     return group
         .member(id)
@@ -90,7 +89,7 @@ public final class LinkProbe implements AutoCloseable {
   /**
    * Asks a host's {@linkplain HostArbiter#examineWith examiner}. Blocks.
    *
-   * @throws Declined if the examiner fails, or the host has none, as in release 1.0.0
+   * @throws Declined if the examiner fails, or the host has none
    * @throws IOException with a few words if it does not answer
    */
   public byte[] examine(ArbiterGroup group, Member server, byte[] question) throws IOException {
@@ -105,9 +104,6 @@ public final class LinkProbe implements AutoCloseable {
       }
       return answer.body();
     } catch (CompletionException e) {
-      if (e.getCause() instanceof ServerConnection.OldRelease old) {
-        throw new Declined(old.getMessage());
-      }
       throw new IOException(
           e.getCause() instanceof TimeoutException
               ? "no answer within " + timeout.toSeconds() + " s"
@@ -119,8 +115,7 @@ public final class LinkProbe implements AutoCloseable {
   static CompletableFuture<Boolean> probe(ServerConnection connection) {
     return connection
         .send(Kind.GROUP, Frame.NO_GROUP, PADDING)
-        .handle(Callbacks::outcome)
-        .thenApply(outcome -> outcome != Reached.SILENT);
+        .handle((_, failure) -> failure == null);
   }
 
   private synchronized Optional<ServerConnection> connection(ArbiterGroup group, Member server) {

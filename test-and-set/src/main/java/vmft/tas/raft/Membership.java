@@ -68,6 +68,9 @@ final class Membership {
   /** A replica that cannot catch up for another reason must not keep the group electing. */
   private static final Duration NEXT_ELECTION = Duration.ofSeconds(30);
 
+  /** The least interval between two searches for the group, for the same reason. */
+  private static final Duration SEARCH = Duration.ofMillis(400);
+
   private static final long RETRY_NANOS = 300_000_000;
 
   private final ArbiterGroup listed;
@@ -100,9 +103,11 @@ final class Membership {
 
   private long stalledAt;
 
-  private long leaderless = System.nanoTime() - PATIENCE.toNanos();
+  private long leaderless = System.nanoTime() - PATIENCE.toNanos() + SEARCH.toNanos();
+  private final long started = System.nanoTime();
+  private long searched = started - SEARCH.toNanos() / 2;
   private long looked = System.nanoTime() - LOOK.toNanos();
-  private long added = System.nanoTime() - FIRST_START.toNanos();
+  private volatile long added = System.nanoTime() - FIRST_START.toNanos();
 
   /**
    * @param listed the hosts to ask
@@ -152,8 +157,21 @@ final class Membership {
     return joined;
   }
 
+  /** Whether it has just started or asked to be added, and so is likely to join at any moment. */
+  boolean isAboutToJoin() {
+    long now = System.nanoTime();
+    return !joined && Math.min(now - started, now - added) < PATIENCE.toNanos();
+  }
+
+  /** See {@link HostArbiter#found}. */
+  synchronized void found(UUID id) throws IOException {
+    if (division() == null) {
+      add(RaftGroup.valueOf(RaftGroupId.valueOf(id), RaftSettings.peers(listed)));
+    }
+  }
+
   /** Blocks for some seconds if other hosts do not answer. */
-  void check() throws IOException {
+  synchronized void check() throws IOException {
     if (removed.isDone()) {
       return;
     }
@@ -170,7 +188,9 @@ final class Membership {
       unknown = 0;
       announce(own);
       lookForRivals(own);
-    } else if (led || !member || System.nanoTime() - leaderless > PATIENCE.toNanos()) {
+    } else if ((led || !member || System.nanoTime() - leaderless > PATIENCE.toNanos())
+        && System.nanoTime() - searched >= SEARCH.toNanos()) {
+      searched = System.nanoTime();
       lookForGroup(own);
     }
   }
@@ -335,7 +355,7 @@ final class Membership {
     }
     notes.accept(
         "No host has data of an arbiter, so %s starts one without machines.".formatted(self.id()));
-    UUID id = Founding.newId(System.currentTimeMillis(), UUID.randomUUID());
+    UUID id = HostArbiter.newGroup();
     storage
         .setAsideAllBut(id)
         .ifPresent(aside -> notes.accept("Unfinished data was moved to " + aside + "."));

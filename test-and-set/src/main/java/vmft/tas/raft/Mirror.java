@@ -29,6 +29,9 @@ import vmft.tas.raft.Command.MalformedCommandException;
  */
 public record Mirror(
     Question next, NavigableMap<String, Heard> claims, long now, boolean complete) {
+  /** The most claims in one answer, of up to 520 bytes each. */
+  static final int MAX_CLAIMS = 1000;
+
   private static final int TIME_BYTES = Short.BYTES + Long.BYTES;
 
   /**

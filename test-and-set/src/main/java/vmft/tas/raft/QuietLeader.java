@@ -15,8 +15,8 @@ import org.apache.ratis.util.TimeDuration;
  * leads and all others answer each {@link RollCall} as {@link QuietFollower quiet followers}. They
  * also follow the {@link ElectionBackoff}. Safety depends on no timeout. Thread-safe.
  *
- * <p>A quiet leader sends a heartbeat every 10 s. A missing follower, one of 1.0.0, or 4 s without
- * a roll call bring the usual heartbeats back.
+ * <p>A quiet leader sends a heartbeat every 10 s. A missing follower, or 4 s without a roll call
+ * bring the usual heartbeats back.
  */
 final class QuietLeader implements DivisionProperties {
   /** Ratis sends two heartbeats within it. */

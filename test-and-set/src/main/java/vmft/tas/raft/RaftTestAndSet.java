@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +29,6 @@ import vmft.tas.Reached;
 import vmft.tas.TestAndSet;
 import vmft.tas.Transaction;
 import vmft.tas.raft.ArbiterGroup.Member;
-import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.Command.Reply;
 import vmft.tas.raft.Servers.Declined;
 import vmft.tls.TlsException;
@@ -167,7 +165,7 @@ public final class RaftTestAndSet implements TestAndSet {
     byte[] claim = Command.of(transaction).encodeRequest();
     Question<Verdict> question =
         (member, group) ->
-            home.termsAreVoid() || execute(member, group, claim).reply() != Reply.WON
+            home.termsAreVoid() || execute(member, group, claim) != Reply.WON
                 ? Verdict.LOST
                 : Verdict.WON;
     return send(transaction.first().term(), question, Pace.URGENT, timeout)
@@ -177,23 +175,18 @@ public final class RaftTestAndSet implements TestAndSet {
 
   @Override
   public CompletionStage<Optional<List<Winner>>> winners(
-      String from, String end, int expected, Duration timeout) {
+      String from, String end, Duration timeout) {
     Mirror empty = Mirror.empty(from, end);
     var unused = empty.next().encode(); // checks the names
-    Question<List<Winner>> question = (member, group) -> read(member, group, empty, expected);
+    Question<List<Winner>> question = (member, group) -> read(member, group, empty);
     return send(empty.next(), question, Pace.PATIENT, timeout).minimalCompletionStage();
   }
 
-  private List<Winner> read(Member member, UUID group, Mirror empty, int expected)
-      throws IOException {
+  private List<Winner> read(Member member, UUID group, Mirror empty) throws IOException {
     Mirror.Question range = empty.next();
     Mirror mirror = mirrors.getOrDefault(range, empty);
     do {
-      Optional<Mirror> newer = replicas.update(member, group, mirror);
-      if (newer.isEmpty()) {
-        return readFromOldServer(member, group, range.from(), range.end(), expected);
-      }
-      mirror = newer.get();
+      mirror = replicas.update(member, group, mirror);
       if (mirrors.size() >= MAX_MIRRORS) {
         mirrors.clear();
       }
@@ -203,25 +196,8 @@ public final class RaftTestAndSet implements TestAndSet {
     return mirror.winners();
   }
 
-  private List<Winner> readFromOldServer(
-      Member member, UUID group, String from, String end, int expected) throws IOException {
-    int atOnce = Math.min(expected + 2, Command.Read.MAX);
-    List<Winner> claims = new ArrayList<>();
-    for (String first = from; ; first = nameOf(claims.removeLast())) {
-      byte[] read = new Command.Read(first, atOnce).encodeRequest();
-      List<Winner> next =
-          execute(member, group, read).claims().stream()
-              .filter(it -> nameOf(it).compareTo(end) < 0)
-              .toList();
-      claims.addAll(next);
-      if (next.size() < atOnce) {
-        return claims;
-      }
-    }
-  }
-
-  private Answer execute(Member member, UUID group, byte[] request) throws IOException {
-    Answer answer = decode(replicas.execute(member, group, request));
+  private Reply execute(Member member, UUID group, byte[] request) throws IOException {
+    Reply answer = decode(replicas.execute(member, group, request));
     home.onAnswer(group);
     return answer;
   }
@@ -250,10 +226,6 @@ public final class RaftTestAndSet implements TestAndSet {
     }
     TimeUnit.SECONDS.sleep(1);
     return true;
-  }
-
-  private static String nameOf(Winner winner) {
-    return winner.claim().term().machine().name();
   }
 
   /**
@@ -540,28 +512,17 @@ public final class RaftTestAndSet implements TestAndSet {
     }
   }
 
-  /**
-   * What a majority has agreed on.
-   *
-   * @param claims only for a read
-   */
-  private record Answer(Reply reply, List<Winner> claims) {}
-
-  private static Answer decode(ByteBuffer content) throws Declined {
+  private static Reply decode(ByteBuffer content) throws Declined {
     byte code = content.hasRemaining() ? content.get() : Reply.REFUSED.code;
     if (code == Reply.FULL.code) {
       throw new Declined(
           "it keeps the terms of %d machines, and no more; use new test-and-set replicas"
               .formatted(TermTable.MAX_MACHINES));
     }
-    try {
-      for (Reply reply : Reply.values()) {
-        if (reply != Reply.REFUSED && reply.code == code) {
-          return new Answer(reply, TermTable.decodeAnswer(content));
-        }
+    for (Reply reply : Reply.values()) {
+      if (reply != Reply.REFUSED && reply.code == code) {
+        return reply;
       }
-    } catch (MalformedCommandException e) {
-      // Reported below.
     }
     throw new Declined("the replica runs another version of vmft");
   }

@@ -150,13 +150,13 @@ final class Rivals {
   private Optional<Founding> founding(Member host, View view, GroupClient client, boolean calls) {
     Optional<Caller> caller = cluster.cluster().filter(it -> calls).map(it -> new Caller(it, self));
     try {
-      Optional<Standing> standing = client.standing(host, view.group(), caller);
-      if (standing.isPresent() && !standing.map(Standing::cluster).equals(cluster.cluster())) {
+      Standing standing = client.standing(host, view.group(), caller);
+      if (!Optional.of(standing.cluster()).equals(cluster.cluster())) {
         return Optional.empty();
       }
-      boolean hasMachines = standing.map(Standing::hasMachines).orElse(true);
       return Optional.of(
-          new Founding(view.group().getUuid(), hasMachines, view.leads(), view.peers().size()));
+          new Founding(
+              view.group().getUuid(), standing.hasMachines(), view.leads(), view.peers().size()));
     } catch (IOException e) {
       return Optional.empty();
     }

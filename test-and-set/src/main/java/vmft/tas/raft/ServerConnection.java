@@ -28,8 +28,6 @@ import vmft.tls.TlsSettings;
  * and then receives the answers. A broken or silent connection ends for good. Thread-safe.
  */
 final class ServerConnection implements AutoCloseable {
-  /** The fourth byte from a server of HTTP/2. */
-  private static final int HTTP2_SETTINGS = 4;
 
   private final long createdAt = System.nanoTime();
   private final Socket socket = new Socket(Proxy.NO_PROXY);
@@ -46,15 +44,6 @@ final class ServerConnection implements AutoCloseable {
 
   /** The requests that wait for the greeting, by their ids. Also the lock for writing. */
   private final Map<Integer, byte[]> unsent = new ConcurrentHashMap<>();
-
-  /** The server speaks only gRPC, as those of the fourth preview and earlier do. */
-  static final class OldRelease extends IOException {
-    private static final long serialVersionUID = 1L;
-
-    OldRelease() {
-      super("it runs an earlier release");
-    }
-  }
 
   /**
    * @param timeout of each request
@@ -73,8 +62,7 @@ final class ServerConnection implements AutoCloseable {
       if (!encrypted && tls.isOnlyForOwner(address)) {
         Owner.requireServer(address, socket.getLocalSocketAddress());
       }
-      // A server of gRPC would end the handshake without "h2", and so hide what it is.
-      Socket stream = encrypted ? tls.encrypt(socket, server.host(), Frame.PROTOCOL, "h2") : socket;
+      Socket stream = encrypted ? tls.encrypt(socket, server.host(), Frame.PROTOCOL) : socket;
       stream.getOutputStream().write(ByteBuffer.allocate(4).putInt(Frame.HELLO).array());
       DataInputStream in = new DataInputStream(new BufferedInputStream(stream.getInputStream()));
       requireHello(in.readInt());
@@ -99,9 +87,6 @@ final class ServerConnection implements AutoCloseable {
   }
 
   private static void requireHello(int found) throws IOException {
-    if (found >>> 16 == 0 && (found & 0xff) == HTTP2_SETTINGS) {
-      throw new OldRelease();
-    }
     if (found != Frame.HELLO) {
       throw new ProtocolException(
           "expected the greeting of an arbiter, found %08x".formatted(found));

@@ -8,7 +8,6 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -17,7 +16,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import vmft.core.Daemon;
 import vmft.tas.Reached;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Command.MalformedCommandException;
@@ -29,12 +27,8 @@ import vmft.tls.TlsSettings;
  * throws {@link Declined} if the server cannot serve the request, and {@link
  * SocketTimeoutException} if the server is slow. After another failure, the next call connects
  * again. Thread-safe.
- *
- * <p>Ratis is loaded only once a server turns out to be one of the {@link OldServers}.
  */
 final class Servers implements AutoCloseable {
-  /** How often a client looks whether an old server has been upgraded. */
-  private static final Duration UPGRADE_CHECK = Duration.ofSeconds(30);
 
   private final ArbiterGroup group;
   private final TlsSettings tls;
@@ -50,10 +44,6 @@ final class Servers implements AutoCloseable {
   private record Watch(Member server, CompletableFuture<Frame> answer) {}
 
   private final Map<Member, ServerConnection> connections = new HashMap<>();
-  private final Set<Member> old = new HashSet<>();
-
-  /** The way to old servers, or null while no server is old. */
-  private OldServers fallback;
 
   private boolean closed;
 
@@ -64,10 +54,6 @@ final class Servers implements AutoCloseable {
     Declined(String why) {
       super(why);
     }
-  }
-
-  private interface Call<C, T> {
-    T on(C connection) throws IOException;
   }
 
   /**
@@ -89,57 +75,31 @@ final class Servers implements AutoCloseable {
     if (group.cluster().isEmpty()) {
       return group.uuid();
     }
-    return call(
-        server,
-        connection -> {
-          UUID known = raftGroups.get(server);
-          return known != null
-              ? known
-              : ask(server, connection, Kind.GROUP, Frame.NO_GROUP, new byte[0]).group();
-        },
-        ratis -> ratis.raftGroupOf(server));
+    UUID known = raftGroups.get(server);
+    return known != null ? known : ask(server, Kind.GROUP, Frame.NO_GROUP, new byte[0]).group();
   }
 
   /** Returns, or throws {@link Declined}, if the server runs. */
   void ping(Member server) throws IOException {
-    var unused =
-        call(
-            server,
-            connection -> ask(server, connection, Kind.GROUP, Frame.NO_GROUP, new byte[0]),
-            ratis ->
-                ratis.execute(
-                    server, ratis.raftGroupOf(server), Command.Probe.create().encodeRequest()));
+    var _ = ask(server, Kind.GROUP, Frame.NO_GROUP, new byte[0]);
   }
 
   /**
    * @param request see {@link Command#encodeRequest}
-   * @return a {@link Command.Reply} and what belongs to it
+   * @return a {@link Command.Reply}
    */
   ByteBuffer execute(Member server, UUID raftGroup, byte[] request) throws IOException {
-    return call(
-        server,
-        connection ->
-            ByteBuffer.wrap(ask(server, connection, Kind.COMMAND, raftGroup, request).body()),
-        ratis -> ratis.execute(server, raftGroup, request));
+    return ByteBuffer.wrap(ask(server, Kind.COMMAND, raftGroup, request).body());
   }
 
-  /**
-   * Brings a copy of the leader's claims up to date, or nearer to that.
-   *
-   * @return empty if the server runs an earlier release, which only knows {@link Command.Read}
-   */
-  Optional<Mirror> update(Member server, UUID raftGroup, Mirror mirror) throws IOException {
-    return call(
-        server,
-        connection -> {
-          Frame answer = ask(server, connection, Kind.CHANGES, raftGroup, mirror.next().encode());
-          try {
-            return Optional.of(mirror.after(ByteBuffer.wrap(answer.body())));
-          } catch (MalformedCommandException e) {
-            throw new Declined(e.getMessage());
-          }
-        },
-        ratis -> Optional.empty());
+  /** Brings a copy of the leader's claims up to date, or nearer to that. */
+  Mirror update(Member server, UUID raftGroup, Mirror mirror) throws IOException {
+    Frame answer = ask(server, Kind.CHANGES, raftGroup, mirror.next().encode());
+    try {
+      return mirror.after(ByteBuffer.wrap(answer.body()));
+    } catch (MalformedCommandException e) {
+      throw new Declined(e.getMessage());
+    }
   }
 
   /**
@@ -153,8 +113,7 @@ final class Servers implements AutoCloseable {
     byte[] question = mirror.next().encode();
     ByteBuffer body = ByteBuffer.allocate(Short.BYTES + question.length);
     body.putShort((short) most.toMillis()).put(question);
-    ServerConnection connection =
-        connectionUnlessOld(server).orElseThrow(ServerConnection.OldRelease::new);
+    ServerConnection connection = connection(server);
     Watch watch =
         new Watch(server, connection.send(Kind.WATCH, raftGroup, body.array(), most).copy());
     watches.add(watch);
@@ -177,20 +136,13 @@ final class Servers implements AutoCloseable {
     }
   }
 
-  /** Asks a server for its standing. Returns empty if it runs an earlier release. */
-  Optional<Standing> standing(Member server, UUID raftGroup) throws IOException {
-    byte[] question = Standing.question(Optional.empty());
-    return call(
-        server,
-        connection -> {
-          Frame answer = ask(server, connection, Kind.STANDING, raftGroup, question);
-          try {
-            return Optional.of(Standing.decode(ByteBuffer.wrap(answer.body())));
-          } catch (MalformedCommandException e) {
-            throw new Declined(e.getMessage());
-          }
-        },
-        ratis -> ratis.standing(server, raftGroup));
+  Standing standing(Member server, UUID raftGroup) throws IOException {
+    Frame answer = ask(server, Kind.STANDING, raftGroup, Standing.question(Optional.empty()));
+    try {
+      return Standing.decode(ByteBuffer.wrap(answer.body()));
+    } catch (MalformedCommandException e) {
+      throw new Declined(e.getMessage());
+    }
   }
 
   /** Asks whom a server reaches at this host's address. It neither blocks nor fails. */
@@ -198,23 +150,18 @@ final class Servers implements AutoCloseable {
     byte[] question = Callbacks.question(self);
     Duration held = Callbacks.TIMEOUT.multipliedBy(2);
     try {
-      return connectionUnlessOld(server)
-          .map(it -> it.send(Kind.CALL_BACK, Frame.NO_GROUP, question, held))
-          .map(it -> it.handle(Callbacks::outcome))
-          .orElseGet(() -> CompletableFuture.completedFuture(Reached.UNKNOWN));
+      return connection(server)
+          .send(Kind.CALL_BACK, Frame.NO_GROUP, question, held)
+          .handle(Callbacks::outcome);
     } catch (IOException e) {
       return CompletableFuture.completedFuture(Reached.SILENT);
     }
   }
 
-  /**
-   * Whether a server answers a full packet; an old one is taken to. It neither blocks nor fails.
-   */
+  /** Whether a server answers a full packet. It neither blocks nor fails. */
   CompletableFuture<Boolean> probeLink(Member server) {
     try {
-      return connectionUnlessOld(server)
-          .map(LinkProbe::probe)
-          .orElseGet(() -> CompletableFuture.completedFuture(true));
+      return LinkProbe.probe(connection(server));
     } catch (IOException e) {
       return CompletableFuture.completedFuture(false);
     }
@@ -224,55 +171,20 @@ final class Servers implements AutoCloseable {
     return connections.containsKey(server) && connections.get(server).isOpen();
   }
 
-  private <T> T call(Member server, Call<ServerConnection, T> direct, Call<OldServers, T> otherwise)
-      throws IOException {
-    Optional<ServerConnection> connection = connectionUnlessOld(server);
-    try {
-      if (connection.isPresent()) {
-        return direct.on(connection.get());
-      }
-    } catch (ServerConnection.OldRelease e) {
-      // gRPC follows
-    }
-    return otherwise.on(fallbackFor(server));
-  }
-
-  /** An upgraded server still speaks gRPC, so requests never wait for the check. */
-  private synchronized Optional<ServerConnection> connectionUnlessOld(Member server)
-      throws IOException {
-    requireOpen();
-    ServerConnection connection = connections.get(server);
-    if (connection == null
-        || connection.hasEnded(old.contains(server) ? UPGRADE_CHECK : Duration.ZERO)) {
-      connection = new ServerConnection(server, encrypted, tls, timeout);
-      connections.put(server, connection);
-    }
-    if (connection.isOpen() && old.remove(server) && old.isEmpty()) {
-      closeFallback();
-    }
-    return old.contains(server) ? Optional.empty() : Optional.of(connection);
-  }
-
-  private synchronized OldServers fallbackFor(Member server) throws IOException {
-    requireOpen();
-    old.add(server);
-    raftGroups.remove(server);
-    if (fallback == null) {
-      fallback = new OldServers(group, tls, timeout);
-    }
-    return fallback;
-  }
-
-  private void requireOpen() throws IOException {
+  private synchronized ServerConnection connection(Member server) throws IOException {
     if (closed) {
       throw new IOException("the client is closed");
     }
+    return connections.compute(
+        server,
+        (_, last) ->
+            last == null || last.hasEnded(Duration.ZERO)
+                ? new ServerConnection(server, encrypted, tls, timeout)
+                : last);
   }
 
-  private Frame ask(
-      Member server, ServerConnection connection, byte kind, UUID raftGroup, byte[] body)
-      throws IOException {
-    return await(server, connection.send(kind, raftGroup, body));
+  private Frame ask(Member server, byte kind, UUID raftGroup, byte[] body) throws IOException {
+    return await(server, connection(server).send(kind, raftGroup, body));
   }
 
   private Frame await(Member server, CompletableFuture<Frame> request) throws IOException {
@@ -298,18 +210,9 @@ final class Servers implements AutoCloseable {
     return answer;
   }
 
-  /** The connections of gRPC may take seconds to close. */
-  private void closeFallback() {
-    if (fallback != null) {
-      Daemon.start("test-and-set-close", fallback::close);
-      fallback = null;
-    }
-  }
-
   @Override
   public synchronized void close() {
     closed = true;
     connections.values().forEach(ServerConnection::close);
-    closeFallback();
   }
 }

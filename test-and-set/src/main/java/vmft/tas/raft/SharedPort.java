@@ -32,8 +32,8 @@ import vmft.tls.Owner;
 
 /**
  * The port of a server. The first bytes of a connection show whether it carries a client's {@link
- * Frame frames}, or gRPC from another server or an earlier release. Connections that have not made
- * a request yet are limited; see {@link Newcomers}.
+ * Frame frames}, or gRPC from another server. Connections that have not made a request yet are
+ * limited; see {@link Newcomers}.
  *
  * <p>It owns the threads of all connections, because they must fit its listener. Ratis would also
  * wait two seconds before it ends them.

@@ -19,8 +19,6 @@ import vmft.tls.Hosts.Host;
  * answer:    cluster | has machines u8 | Raft groups, to the end
  * </pre>
  *
- * Earlier releases answer with no bytes.
- *
  * @param setAside the Raft groups that this host has left for another one
  */
 record Standing(UUID cluster, boolean hasMachines, List<UUID> setAside) {

@@ -2,7 +2,6 @@ package vmft.tas.raft;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Optional;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -10,25 +9,18 @@ import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServer.Division;
-import vmft.tas.raft.ArbiterGroup.Member;
-import vmft.tls.TlsSettings;
 
 /**
  * Frees the {@link vmft.tas.Texts texts} of a cluster that no claim names. {@link #check} runs
  * periodically.
  *
- * <p>Servers of the fourth preview and earlier skip {@link Command.Free}, and would have less room
- * than the others. So the leader frees nothing until every member has said that it is newer.
- *
- * <p>Each member takes a snapshot after such an entry, and after a {@link Command.Commit}. An
- * earlier release would continue from that snapshot.
+ * <p>Each member takes a snapshot after such an entry, so that the old one does not keep the texts,
+ * and after a {@link Command.Commit}, which a server of release 1.3 would skip.
  */
 final class Sweeper {
   private static final int SWEEPS_PER_GRACE = 2;
 
   private final RaftServer server;
-  private final ArbiterGroup cluster;
-  private final TlsSettings tls;
   private final Duration grace;
   private final ClientId clientId = ClientId.randomId();
   private long sweptAt = System.nanoTime();
@@ -36,14 +28,11 @@ final class Sweeper {
   /**
    * @param grace see {@link TermTable#unusedTexts}
    */
-  Sweeper(RaftServer server, ArbiterGroup cluster, TlsSettings tls, Duration grace) {
+  Sweeper(RaftServer server, Duration grace) {
     this.server = server;
-    this.cluster = cluster;
-    this.tls = tls;
     this.grace = grace;
   }
 
-  /** Blocks for some seconds if a member does not answer. */
   void check() throws IOException {
     for (RaftGroupId group : server.getGroupIds()) {
       Division own = server.getDivision(group);
@@ -51,7 +40,7 @@ final class Sweeper {
       if (own.getInfo().isLeaderReady()
           && System.nanoTime() - sweptAt >= grace.toNanos() / SWEEPS_PER_GRACE) {
         sweptAt = System.nanoTime();
-        sweep(own, group, machine);
+        sweep(group, machine);
       }
       if (machine.needsSnapshot()) {
         long timeout = Membership.ANSWER_TIMEOUT.toMillis();
@@ -63,10 +52,9 @@ final class Sweeper {
     }
   }
 
-  private void sweep(Division own, RaftGroupId group, TermStateMachine machine) throws IOException {
-    long members = own.getRaftConf().getLogEntryIndex();
-    boolean proceeds = hasUnusedTexts(machine) && allCanFree(own, group);
-    while (proceeds && own.getRaftConf().getLogEntryIndex() == members) {
+  private void sweep(RaftGroupId group, TermStateMachine machine) throws IOException {
+    boolean proceeds = hasUnusedTexts(machine);
+    while (proceeds) {
       RaftClientRequest request =
           RaftClientRequest.newBuilder()
               .setClientId(clientId)
@@ -82,17 +70,5 @@ final class Sweeper {
 
   private boolean hasUnusedTexts(TermStateMachine machine) {
     return !machine.table().unusedTexts(grace).isEmpty();
-  }
-
-  private boolean allCanFree(Division own, RaftGroupId group) throws IOException {
-    ArbiterGroup members = RaftSettings.cluster(own.getRaftConf().getAllPeers(), cluster);
-    try (GroupClient client = new GroupClient(members, tls, Membership.ANSWER_TIMEOUT)) {
-      for (Member member : members.members()) {
-        if (client.standing(member, group, Optional.empty()).isEmpty()) {
-          return false;
-        }
-      }
-      return true;
-    }
   }
 }

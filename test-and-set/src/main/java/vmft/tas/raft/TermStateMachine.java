@@ -51,7 +51,7 @@ final class TermStateMachine extends BaseStateMachine {
   private volatile TermTable table = new TermTable();
   private volatile boolean leaderKnown;
 
-  /** Whether an entry that earlier releases skip is newer than the last snapshot. */
+  /** Whether an entry is newer than the last snapshot that {@link Sweeper} wants in one. */
   private volatile boolean needsSnapshot;
 
   /**
@@ -140,7 +140,7 @@ final class TermStateMachine extends BaseStateMachine {
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     LogEntryProto entry = transaction.getLogEntry();
     byte[] command = entry.getStateMachineLogEntry().getLogData().toByteArray();
-    byte[] answer = apply(command, transaction.getClientRequest() != null);
+    byte[] answer = apply(command);
     updateLastAppliedTermIndex(TermIndex.valueOf(entry));
     checkReady();
     return CompletableFuture.completedFuture(Message.valueOf(ByteString.copyFrom(answer)));
@@ -149,15 +149,11 @@ final class TermStateMachine extends BaseStateMachine {
   /**
    * Replicas must all do the same, so a malformed entry is answered rather than thrown.
    *
-   * @param asked whether a client waits here. A follower or a restart need not repeat reads.
-   * @return a {@link Reply} and what belongs to it
+   * @return a {@link Reply}
    */
-  byte[] apply(byte[] encoded, boolean asked) {
+  byte[] apply(byte[] encoded) {
     try {
       Command command = Command.decode(encoded);
-      if (command instanceof Command.Read read) {
-        return asked ? table.answer(read) : Reply.REFUSED.bytes();
-      }
       if (command instanceof Command.Free free) {
         table.free(free.digests());
       }

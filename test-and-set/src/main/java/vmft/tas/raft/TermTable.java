@@ -34,8 +34,6 @@ import vmft.tas.TestAndSet.Winner;
 import vmft.tas.Texts;
 import vmft.tas.Transaction;
 import vmft.tas.raft.Command.MalformedCommandException;
-import vmft.tas.raft.Command.Read;
-import vmft.tas.raft.Command.Reply;
 
 /**
  * Who won which term: the state the group replicates. Only the newest term of each machine is kept.
@@ -162,12 +160,12 @@ public final class TermTable {
     changed.sort(Comparator.comparingLong(name -> stamps.get(name).won));
     List<Mirror.Heard> first =
         changed.stream()
-            .limit(Read.MAX)
+            .limit(Mirror.MAX_CLAIMS)
             .map(name -> new Mirror.Heard(winners.get(name), stamps.get(name).nanos))
             .toList();
     long now = clock.getAsLong();
-    return changed.size() > Read.MAX
-        ? Mirror.partOfAnswer(id, stamps.get(changed.get(Read.MAX - 1)).won, now, first)
+    return changed.size() > Mirror.MAX_CLAIMS
+        ? Mirror.partOfAnswer(id, stamps.get(changed.get(Mirror.MAX_CLAIMS - 1)).won, now, first)
         : Mirror.wholeAnswer(Mirror.partOfAnswer(id, revision, now, first), size, repeated);
   }
 
@@ -198,7 +196,7 @@ public final class TermTable {
     String key = Transaction.HOST_PREFIX + host;
     return winners.subMap(key, key + ".").values().stream()
         .filter(it -> MachineId.displayName(it.term().machine().name()).equals(key))
-        .anyMatch(it -> !it.claimant().contains(";" + Transaction.SUPPORT + "="));
+        .anyMatch(it -> !it.claimant().contains(";" + Transaction.RELEASE_FIELD + "="));
   }
 
   /**
@@ -341,39 +339,9 @@ public final class TermTable {
     return List.copyOf(winners.values());
   }
 
-  /** The answer to a read. */
-  synchronized byte[] answer(Read read) {
-    List<Claim> claims =
-        winners.tailMap(read.from(), true).values().stream().limit(read.most()).toList();
-    List<byte[]> encoded = claims.stream().map(claim -> encode(List.of(claim))).toList();
-    int bytes = encoded.stream().mapToInt(claim -> Integer.BYTES + claim.length).sum();
-    ByteBuffer out = ByteBuffer.allocate(1 + bytes).put(Reply.CLAIMS.code);
-    for (int i = 0; i < claims.size(); i++) {
-      out.putInt(silenceSeconds(claims.get(i))).put(encoded.get(i));
-    }
-    return out.array();
-  }
-
   private int silenceSeconds(Claim claim) {
     long nanos = clock.getAsLong() - stamps.get(claim.term().machine().name()).nanos;
     return (int) Math.min(Integer.MAX_VALUE, TimeUnit.NANOSECONDS.toSeconds(nanos));
-  }
-
-  /**
-   * Decodes the answer to a read.
-   *
-   * @param in behind its first byte
-   */
-  static List<Winner> decodeAnswer(ByteBuffer in) throws MalformedCommandException {
-    List<Winner> winners = new ArrayList<>();
-    while (in.remaining() >= Integer.BYTES) {
-      Duration silence = Duration.ofSeconds(Integer.toUnsignedLong(in.getInt()));
-      winners.add(new Winner(decodeClaim(in), silence));
-    }
-    if (in.hasRemaining()) {
-      throw new MalformedCommandException("expected a claim, found " + in.remaining() + " bytes");
-    }
-    return winners;
   }
 
   /** Writes a snapshot. */

@@ -58,7 +58,6 @@ final class ArbiterFuzzTest implements FuzzTarget {
   @Override
   public List<byte[]> seeds() {
     Seed claims = new Seed();
-    Command.Read read = new Command.Read("", 10);
     for (Command command :
         List.of(
             new Command.Set(new Term("m", 1), "a"),
@@ -68,15 +67,14 @@ final class ArbiterFuzzTest implements FuzzTarget {
             new Command.Commit(
                 new Transaction(
                     List.of(new Claim(new Term("n", 1), "a"), new Claim(new Term("m", 3), "a")),
-                    List.of(Condition.unchanged("m", 2)))),
-            read)) {
+                    List.of(Condition.unchanged("m", 2)))))) {
       claims.pick(0).bytes(command.encodeRequest()).pick(1);
     }
     TermTable table = new TermTable(() -> 0);
     table.claim(new Term("m", 1), "a");
-    byte[] answer = table.answer(read);
+    byte[] claim = new Command.Set(new Term("m", 1), "a").encodeRequest();
     byte[] entry = withChecksum(new byte[] {3, 1, 2, 3, 0, 0, 0, 0});
-    byte[] frame = new Frame(1, Frame.Kind.COMMAND, new UUID(1, 2), read.encodeRequest()).encode();
+    byte[] frame = new Frame(1, Frame.Kind.COMMAND, new UUID(1, 2), claim).encode();
     byte[] stream =
         ByteBuffer.allocate(4 + 2 * frame.length).putInt(Frame.HELLO).put(frame).put(frame).array();
     return List.of(
@@ -95,7 +93,6 @@ final class ArbiterFuzzTest implements FuzzTarget {
                             new UUID(1, 2), new ArbiterGroup.Member("a", "a", 7300)))))
             .build(),
         new Seed().pick(2, 1).bytes(table.encode()).build(),
-        new Seed().pick(3).bytes(Arrays.copyOfRange(answer, 1, answer.length)).build(),
         new Seed()
             .pick(4)
             .bytes(
@@ -126,10 +123,7 @@ final class ArbiterFuzzTest implements FuzzTarget {
               MalformedCommandException.class,
               () -> TermTable.decode(ByteBuffer.wrap(file)).encode());
         }
-        case 3 ->
-            accepts(
-                MalformedCommandException.class,
-                () -> TermTable.decodeAnswer(ByteBuffer.wrap(steps.bytes())));
+
         case 5 -> {
           byte[] bytes = steps.bytes();
           accepts(MalformedCommandException.class, () -> Standing.decode(ByteBuffer.wrap(bytes)));
@@ -188,11 +182,7 @@ final class ArbiterFuzzTest implements FuzzTarget {
       return;
     }
     check(Command.decode(command.encode()).equals(command), "command changes in the log");
-    if (command instanceof Command.Read read) {
-      byte[] answer = table.answer(read);
-      int claims = TermTable.decodeAnswer(ByteBuffer.wrap(answer).position(1)).size();
-      check(claims <= read.most(), "claims=%d most=%d", claims, read.most());
-    } else if (command.asTransaction().isPresent()) {
+    if (command.asTransaction().isPresent()) {
       Transaction entry = command.asTransaction().get();
       List<Claim> won = new ArrayList<>();
       if (table.apply(entry, won::add) == Verdict.WON) {

@@ -18,9 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -31,6 +28,7 @@ import vmft.core.FreePorts;
 import vmft.core.Term;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Winner;
+import vmft.testing.Wait;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
 import vmft.tls.TlsSettings;
@@ -115,20 +113,14 @@ class ChangingClusterTest {
 
   private void awaitMembers(String... names) {
     for (String host : running.keySet()) {
-      await(() ->
-          Hosts.read(certs(host)).orElseThrow().members().stream()
-              .map(Host::name)
-              .sorted()
-              .toList()
-              .equals(Arrays.asList(names)));
-    }
-  }
-
-  private void await(BooleanSupplier condition) {
-    long end = System.nanoTime() + LONG.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("notes: %s", notes).isLessThan(end);
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+      Wait.until(
+          notes::toString,
+          () ->
+              Hosts.read(certs(host)).orElseThrow().members().stream()
+                  .map(Host::name)
+                  .sorted()
+                  .toList()
+                  .equals(Arrays.asList(names)));
     }
   }
 
@@ -141,7 +133,7 @@ class ChangingClusterTest {
     Claim next = new Claim(new Term("m" + won.size(), 1), "claimant " + won.size());
     assertThat(claim(client, next.term(), next.claimant())).isEqualTo(WON);
     won.add(next);
-    assertThat(client.winners("", "~", 10, LONG).toCompletableFuture().join().orElseThrow())
+    assertThat(client.winners("", "~", LONG).toCompletableFuture().join().orElseThrow())
         .extracting(Winner::claim)
         .isEqualTo(won);
   }
@@ -168,7 +160,7 @@ class ChangingClusterTest {
     checkClaims();
 
     remove("a", "b");
-    await(() -> running.get("a").removed().toCompletableFuture().isDone());
+    Wait.until(notes::toString, () -> running.get("a").removed().toCompletableFuture().isDone());
     kill("a");
     awaitMembers("b", "c", "d");
     checkClaims();
@@ -204,7 +196,9 @@ class ChangingClusterTest {
             notes::add,
             members -> {})) {
       second.admit(true);
-      await(() -> notes.stream().anyMatch(it -> it.contains("another computer has that name")));
+      Wait.until(
+          notes::toString,
+          () -> notes.stream().anyMatch(it -> it.contains("another computer has that name")));
     }
 
     assertThat(notes).noneMatch(it -> it.contains("asks to be added again"));
@@ -370,9 +364,11 @@ class ChangingClusterTest {
       Files.move(folder.resolve("disk-" + name), data(name));
       start(name);
       if (name.equals("a")) {
-        await(() -> notes.stream().anyMatch(line -> line.contains("It waits for them to restart")));
+        Wait.until(
+            notes::toString,
+            () -> notes.stream().anyMatch(line -> line.contains("It waits for them to restart")));
       } else if (name.equals("b")) {
-        await(() -> hasSetAside("c") && running.get("c").votes());
+        Wait.until(notes::toString, () -> hasSetAside("c") && running.get("c").votes());
       }
     }
 
@@ -404,12 +400,12 @@ class ChangingClusterTest {
       assertThat(claim(replicaOnB, old, "given up")).isEqualTo(WON);
       start("a");
 
-      await(() -> hasSetAside("b") && hasSetAside("c"));
+      Wait.until(notes::toString, () -> hasSetAside("b") && hasSetAside("c"));
       assertThat(claim(replicaOnB, old, "given up", LONG)).isEqualTo(LOST);
-      await(() -> running.values().stream().allMatch(HostArbiter::votes));
+      Wait.until(notes::toString, () -> running.values().stream().allMatch(HostArbiter::votes));
       awaitMembers("a", "b", "c");
       kill("a");
-      assertThat(replicaOnB.winners("", "~", 10, LONG).toCompletableFuture().join().orElseThrow())
+      assertThat(replicaOnB.winners("", "~", LONG).toCompletableFuture().join().orElseThrow())
           .extracting(Winner::claim)
           .containsExactly(new Claim(current, "survivor"));
       replicaOnB.keepTerms(false);
@@ -432,7 +428,7 @@ class ChangingClusterTest {
 
     start("b", "c");
 
-    await(() -> hasSetAside("a") && running.get("a").votes());
+    Wait.until(notes::toString, () -> hasSetAside("a") && running.get("a").votes());
     awaitMembers("a", "b", "c");
     kill("b");
     checkClaims();
@@ -473,22 +469,24 @@ class ChangingClusterTest {
     HostArbiter sick = running.get("a");
     Path probe = data("a").resolve("probe");
 
-    await(() -> probe.toFile().mkdir());
-    await(() -> sick.fault().isPresent());
+    Wait.until(notes::toString, () -> probe.toFile().mkdir());
+    Wait.until(notes::toString, () -> sick.fault().isPresent());
     assertThat(sick.fault().orElseThrow()).contains("the disk of " + data("a") + " fails");
     assertThat(sick.votes()).isFalse();
     checkClaims();
     Files.delete(probe);
-    await(sick::votes);
+    Wait.until(notes::toString, sick::votes);
 
     // Opening a pipe for writing hangs until it has a reader.
     Path pipe = folder.resolve("pipe");
     assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
-    await(() -> links(probe, pipe));
-    await(() -> sick.fault().filter(it -> it.contains("no answer within")).isPresent());
+    Wait.until(notes::toString, () -> links(probe, pipe));
+    Wait.until(
+        notes::toString,
+        () -> sick.fault().filter(it -> it.contains("no answer within")).isPresent());
     checkClaims();
     assertThat(Files.readAllBytes(probe)).isNotEmpty();
-    await(sick::votes);
+    Wait.until(notes::toString, sick::votes);
 
     kill("b");
     checkClaims();

@@ -2,8 +2,6 @@ package vmft.tas.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static vmft.tas.TestAndSet.Verdict.LOST;
-import static vmft.tas.TestAndSet.Verdict.WON;
 import static vmft.tas.raft.Claims.claim;
 
 import java.io.IOException;
@@ -13,26 +11,19 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.netty.buffer.Unpooled;
 import org.apache.ratis.thirdparty.io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import vmft.core.Term;
 import vmft.tas.raft.ArbiterGroup.Member;
-import vmft.tas.raft.RaftSettings.LogLimits;
-import vmft.tls.CertificateAuthority;
 import vmft.tls.TlsSettings;
 
-/** Clients speak frames to new servers and gRPC to old ones. */
+/** The frames between a client and a server. */
 @Timeout(300)
 @Tag("slow")
 class ClientProtocolTest {
@@ -59,23 +50,6 @@ class ClientProtocolTest {
     return ArbiterServer.start(group, tls, id, folder.resolve(id));
   }
 
-  /** Starts a server as commit 8ae2b1e2 did, where gRPC has the port to itself. */
-  private RaftServer startOld(String id, TlsSettings tls) throws IOException {
-    Member member = group.member(id).orElseThrow();
-    RaftProperties properties =
-        RaftSettings.forServer(member, folder.resolve(id), LogLimits.DEFAULT, Duration.ZERO);
-    RaftServer server =
-        RaftServer.newBuilder()
-            .setServerId(RaftSettings.peer(member).getId())
-            .setGroup(RaftSettings.group(group))
-            .setProperties(properties)
-            .setParameters(RaftSettings.encryption(group, tls))
-            .setStateMachine(new TermStateMachine(() -> {}, it -> {}, (it, has) -> new byte[0]))
-            .build();
-    server.start();
-    return server;
-  }
-
   @Test
   void clientLoadsNeitherRatisNorGrpc() throws Exception {
     try (ArbiterServer first = start("t1", TlsSettings.LOCAL_ONLY);
@@ -94,27 +68,6 @@ class ClientProtocolTest {
 
       assertThat(lines).anyMatch(line -> line.contains("verdict WON"));
       assertThat(lines).noneMatch(line -> line.contains(" org.apache.ratis."));
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void clientAsksServersOfAnEarlierRelease(boolean encrypted) throws Exception {
-    TlsSettings tls =
-        encrypted
-            ? TlsSettings.everywhere(
-                CertificateAuthority.in(folder.resolve("ca")).certify(List.of("host")))
-            : TlsSettings.LOCAL_ONLY;
-    try (RaftTestAndSet client = new RaftTestAndSet(group, tls);
-        RaftServer first = startOld("t1", tls);
-        RaftServer second = startOld("t2", tls)) {
-      assertThat(claim(client, TERM, "a", LONG)).isEqualTo(WON);
-
-      try (ArbiterServer third = start("t3", tls)) {
-        assertThat(third.awaitReady(LONG)).isTrue();
-        assertThat(client.answering(Set.of("t1", "t2", "t3"), LONG)).hasSize(3);
-        assertThat(claim(client, TERM, "b", LONG)).isEqualTo(LOST);
-      }
     }
   }
 

@@ -21,13 +21,7 @@ class CommandTest {
   @Test
   void commandsRoundTrip() throws Exception {
     for (Command command :
-        new Command[] {
-          CLAIM,
-          Command.Probe.create(),
-          claim("x".repeat(255), 1, "y".repeat(255)),
-          new Command.Read("", 1),
-          new Command.Read("m", Command.Read.MAX)
-        }) {
+        new Command[] {CLAIM, Command.Probe.create(), claim("x".repeat(255), 1, "y".repeat(255))}) {
       assertThat(Command.decode(command.encode())).isEqualTo(command);
     }
   }
@@ -37,7 +31,6 @@ class CommandTest {
     assertThat(claim("m", 3, "ab").encode())
         .containsExactly(1, 1, 1, 'm', 0, 0, 0, 0, 0, 0, 0, 2, 2, 'a', 'b');
     assertThat(Command.Probe.create().encode()).startsWith(1, 2);
-    assertThat(new Command.Read("m", 258).encode()).containsExactly(1, 3, 1, 'm', 1, 2);
   }
 
   @Test
@@ -80,8 +73,7 @@ class CommandTest {
 
   @Test
   void anyBytesRoundTripOrAreRejected() {
-    HostileInput.from(
-            CLAIM.encode(), Command.Probe.create().encode(), new Command.Read("m", 1).encode())
+    HostileInput.from(CLAIM.encode(), Command.Probe.create().encode())
         .refusedWith(MalformedCommandException.class)
         .feedTo(bytes -> assertThat(Command.decode(bytes).encode()).isEqualTo(bytes));
   }

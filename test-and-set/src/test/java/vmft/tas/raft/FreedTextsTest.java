@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -22,6 +21,7 @@ import vmft.tas.TestAndSet.Claim;
 import vmft.tas.Texts;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tas.raft.RaftSettings.LogLimits;
+import vmft.testing.Wait;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
 import vmft.tls.TlsSettings;
@@ -154,9 +154,7 @@ class FreedTextsTest {
       describe(client, 2, "n");
 
       List<Claim> left = List.of(description(2, "n"), parts("n").get(0));
-      while (!isInSnapshot(left, data)) {
-        TimeUnit.MILLISECONDS.sleep(50);
-      }
+      Wait.until(() -> isInSnapshot(left, data));
       Claim late = description(3, "o");
       assertThat(Claims.claim(client, late.term(), late.claimant())).isEqualTo(LOST);
       describe(client, 3, "o");

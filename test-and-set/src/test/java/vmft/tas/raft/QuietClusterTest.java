@@ -35,6 +35,7 @@ import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Winner;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.GroupClient.View;
+import vmft.testing.Wait;
 import vmft.tls.Hosts;
 import vmft.tls.Hosts.Host;
 import vmft.tls.TlsSettings;
@@ -98,7 +99,7 @@ class QuietClusterTest {
   }
 
   private Optional<List<Winner>> read(Duration timeout) {
-    return client.winners("", "~", 1, timeout).toCompletableFuture().join();
+    return client.winners("", "~", timeout).toCompletableFuture().join();
   }
 
   private View leader() {
@@ -136,9 +137,7 @@ class QuietClusterTest {
     long before;
     do {
       awaitWithoutEntries(this::repeatClaim);
-      while (read(LONG).orElseThrow().get(0).silence().toSeconds() < 3) {
-        TimeUnit.MILLISECONDS.sleep(100);
-      }
+      Wait.until(() -> read(LONG).orElseThrow().get(0).silence().toSeconds() >= 3);
       began = System.nanoTime();
       before = applied();
       repeatClaim();
@@ -168,7 +167,7 @@ class QuietClusterTest {
     Member leader = cluster.member(view.replica().toString()).orElseThrow();
     UUID group = view.group().getUuid();
     try (Servers servers = new Servers(cluster, tls, LONG)) {
-      Mirror mirror = servers.update(leader, group, Mirror.empty("m", "n")).orElseThrow();
+      Mirror mirror = servers.update(leader, group, Mirror.empty("m", "n"));
       repeatClaim();
       assertThat(claim(client, new Term("other", 1), "a", LONG)).isEqualTo(WON);
       assertThat(servers.awaitChange(leader, group, mirror, SHORT)).isFalse();
@@ -190,7 +189,7 @@ class QuietClusterTest {
     Member leader = cluster.member(view.replica().toString()).orElseThrow();
     UUID group = view.group().getUuid();
     try (Servers servers = new Servers(cluster, tls, LONG)) {
-      Mirror mirror = servers.update(leader, group, Mirror.empty("m", "n")).orElseThrow();
+      Mirror mirror = servers.update(leader, group, Mirror.empty("m", "n"));
       FutureTask<Boolean> waiting =
           new FutureTask<>(() -> servers.awaitChange(leader, group, mirror, LONG));
       new Thread(waiting).start();
@@ -235,9 +234,7 @@ class QuietClusterTest {
     long term = running.get("a").appliedTerm();
     long before = applied();
 
-    while (running.values().stream().anyMatch(ArbiterServer::isQuiet)) {
-      TimeUnit.MILLISECONDS.sleep(200);
-    }
+    Wait.until(() -> running.values().stream().noneMatch(ArbiterServer::isQuiet));
     assertThat(applied()).as("an entry brings the heartbeats back").isGreaterThan(before);
     awaitQuiet();
     assertThat(running.get("a").appliedTerm()).as("no election").isEqualTo(term);

@@ -11,8 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import vmft.core.Daemon;
 import vmft.tls.TlsSettings;
 
@@ -34,17 +32,12 @@ final class ReplicaProcess {
   }
 
   /**
-   * The launcher's options name an archive of loaded classes, which halves the work of a start. It
-   * is valid if its libraries lead the class path; vmft's own jars there may be older than the
-   * test.
+   * The launcher's options name its AOT cache, which halves the work of a start. It is valid if the
+   * launcher's class path comes first.
    */
   private static List<String> javaCommand() {
     String options = System.getenv().getOrDefault("VMFT_JAVA_OPTS", "-XX:+UseSerialGC");
-    String libraries =
-        Stream.of(System.getenv().getOrDefault("VMFT_CLASSPATH", "").split(":"))
-            .filter(jar -> !jar.contains("/vmft-"))
-            .map(jar -> jar + ":")
-            .collect(Collectors.joining());
+    String libraries = System.getenv().getOrDefault("VMFT_CLASSPATH", "") + ":";
     List<String> command = new ArrayList<>();
     command.add(ProcessHandle.current().info().command().orElse("java"));
     command.addAll(List.of(options.strip().split("\\s+")));

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Term;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Winner;
+import vmft.testing.Wait;
 import vmft.tls.TlsSettings;
 
 /** Snapshots replace the log, and no claim is lost. */
@@ -71,13 +71,13 @@ class SnapshotsInTheGroupTest {
     start("t1", "t2", "t3");
     assertThat(claim(client, TERM, "b")).isEqualTo(LOST);
     assertThat(claim(client, TERM, "a")).isEqualTo(WON);
-    assertThat(winners("m", "n", 1)).containsExactly(new Claim(TERM, "a"));
-    assertThat(winners("l", "m", 1)).isEmpty();
-    assertThat(winners("", "~", 101)).hasSize(101).isEqualTo(winners("", "~", 7));
+    assertThat(winners("m", "n")).containsExactly(new Claim(TERM, "a"));
+    assertThat(winners("l", "m")).isEmpty();
+    assertThat(winners("", "~")).hasSize(101);
   }
 
-  private List<Claim> winners(String from, String end, int expected) {
-    CompletionStage<Optional<List<Winner>>> answer = client.winners(from, end, expected, PATIENT);
+  private List<Claim> winners(String from, String end) {
+    CompletionStage<Optional<List<Winner>>> answer = client.winners(from, end, PATIENT);
     return answer.toCompletableFuture().join().orElseThrow().stream().map(Winner::claim).toList();
   }
 
@@ -149,11 +149,7 @@ class SnapshotsInTheGroupTest {
 
   /** A replica that lost its directory cannot vote before it has a snapshot. */
   private void awaitSnapshotOf(String id) {
-    long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
-    while (files(id, "snapshot\\.\\d+_\\d+").isEmpty()) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      LockSupport.parkNanos(10_000_000);
-    }
+    Wait.until(() -> !files(id, "snapshot\\.\\d+_\\d+").isEmpty());
   }
 
   private Path latestSnapshot(String id) {

@@ -26,21 +26,28 @@ class TermStateMachineTest {
 
   @Test
   void answersCommandsFromTable() {
-    assertThat(machine.apply(CLAIM_BY_A, true)).isEqualTo(Reply.WON.bytes());
-    assertThat(machine.apply(claimBy("b"), true)).isEqualTo(Reply.LOST.bytes());
-    assertThat(machine.apply(Command.Probe.create().encode(), true)).isEqualTo(Reply.ALIVE.bytes());
+    assertThat(machine.apply(CLAIM_BY_A)).isEqualTo(Reply.WON.bytes());
+    assertThat(machine.apply(claimBy("b"))).isEqualTo(Reply.LOST.bytes());
+    assertThat(machine.apply(Command.Probe.create().encode())).isEqualTo(Reply.ALIVE.bytes());
+  }
+
+  @Test
+  void readInAnOldLogChangesNothing() {
+    machine.apply(CLAIM_BY_A);
+    machine.apply(new byte[] {1, 3, 1, 'm', 1, 2});
+    assertThat(machine.apply(claimBy("b"))).isEqualTo(Reply.LOST.bytes());
   }
 
   @Test
   void refusesNoiseWithoutEffect() {
     Random random = new Random(11);
-    machine.apply(CLAIM_BY_A, true);
+    machine.apply(CLAIM_BY_A);
     for (int i = 0; i < 10_000; i++) {
       byte[] noise = new byte[random.nextInt(64)];
       random.nextBytes(noise);
-      assertThat(machine.apply(noise, true)).isEqualTo(Reply.REFUSED.bytes());
+      assertThat(machine.apply(noise)).isEqualTo(Reply.REFUSED.bytes());
     }
-    assertThat(machine.apply(CLAIM_BY_A, true)).isEqualTo(Reply.WON.bytes());
+    assertThat(machine.apply(CLAIM_BY_A)).isEqualTo(Reply.WON.bytes());
   }
 
   @Test
@@ -49,7 +56,7 @@ class TermStateMachineTest {
 
     assertThat(refused.getException())
         .isInstanceOf(StateMachineException.class)
-        .hasMessageContaining("expected command kind 1 to 5, found 99");
+        .hasMessageContaining("expected command kind 1, 2, 4 or 5, found 99");
   }
 
   @Test

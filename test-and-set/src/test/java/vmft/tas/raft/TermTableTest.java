@@ -76,20 +76,16 @@ class TermTableTest {
   }
 
   @Test
-  void readsWinnersFromANameOn() throws Exception {
+  void readsTheWinnersOfARange() {
     claimTwoTerms();
-    assertThat(read("", 2)).isEqualTo(table.wonClaims());
-    assertThat(read("", 1)).isEqualTo(table.wonClaims().subList(0, 1));
-    assertThat(read("m1", 2)).isEqualTo(table.wonClaims().subList(1, 2));
-    assertThat(read("o", 1)).isEmpty();
+    assertThat(read("", "~")).isEqualTo(table.wonClaims());
+    assertThat(read("", "m1")).isEqualTo(table.wonClaims().subList(0, 1));
+    assertThat(read("m1", "~")).isEqualTo(table.wonClaims().subList(1, 2));
+    assertThat(read("o", "~")).isEmpty();
   }
 
-  private List<Claim> read(String from, int most) throws Exception {
-    byte[] answer = table.answer(new Command.Read(from, most));
-    assertThat(answer).startsWith(Command.Reply.CLAIMS.code);
-    return TermTable.decodeAnswer(ByteBuffer.wrap(answer).position(1)).stream()
-        .map(Winner::claim)
-        .toList();
+  private List<Claim> read(String from, String end) {
+    return table.winners(from, end).stream().map(Winner::claim).toList();
   }
 
   @Test
@@ -105,18 +101,8 @@ class TermTableTest {
     assertThat(silence(timed)).isZero();
   }
 
-  private static Duration silence(TermTable table) throws Exception {
-    ByteBuffer answer = ByteBuffer.wrap(table.answer(new Command.Read("m", 1)));
-    return TermTable.decodeAnswer(answer.position(1)).get(0).silence();
-  }
-
-  @Test
-  void hostileAnswerIsReadOrRefused() {
-    claimTwoTerms();
-    byte[] answer = table.answer(new Command.Read("", 2));
-    HostileInput.from(Arrays.copyOfRange(answer, 1, answer.length))
-        .refusedWith(MalformedCommandException.class)
-        .feedTo(bytes -> TermTable.decodeAnswer(ByteBuffer.wrap(bytes)));
+  private static Duration silence(TermTable table) {
+    return table.winners("m", "n").getFirst().silence();
   }
 
   @Test

@@ -85,7 +85,7 @@ class TransactionTest {
     assertThat(table.admit(single, List.of("a", "a-1"))).contains(Transaction.of(single.first()));
     assertThat(table.admit(BOTH, List.of("a", "a-1"))).isEmpty();
     assertThat(table.admit(BOTH, List.of("a"))).as("after its removal").contains(BOTH);
-    table.claim(new Term(record, 2), "host;votes=true;tx=1");
+    table.claim(new Term(record, 2), "host;votes=true;v=2.0.0");
     assertThat(table.admit(BOTH, List.of("a", "a-1"))).as("after its upgrade").contains(BOTH);
   }
 

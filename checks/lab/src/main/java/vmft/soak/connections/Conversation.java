@@ -35,16 +35,11 @@ final class Conversation implements Closeable {
     checkedBytes.add(payload.size());
   }
 
-  /** Returns the longest wait for a chunk. */
-  Duration expect(Payload payload) throws IOException {
-    long longest = 0;
+  void expect(Payload payload) throws IOException {
     for (Payload chunk : payload.chunks()) {
-      long start = System.nanoTime();
       chunk.verify(socket.getInputStream().readNBytes(chunk.size()));
-      longest = Math.max(longest, System.nanoTime() - start);
     }
     checkedBytes.add(payload.size());
-    return Duration.ofNanos(longest);
   }
 
   /** Sends a payload that the server checks, and waits for its verdict. */

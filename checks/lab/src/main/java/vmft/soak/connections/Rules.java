@@ -156,14 +156,12 @@ final class Rules {
     String ipv4 = target.hasOwnAddress() ? target.ipv4() : "127.0.0.1";
     String ipv6 = target.hasOwnAddress() ? target.ipv6() : "::1";
     add(CALM, "consumers on the hosts confirm messages", it -> Streams.consumersOnHosts(it, ipv4));
-    if (plan.hasFullNetwork(target)) {
-      add(CALM, "consumers on the hosts use IPv6", it -> Streams.consumersOnHosts(it, ipv6));
-      add(
-          BRIEF,
-          "an IPv6 client exchanges data",
-          it -> Streams.bothDirections(it, it.connect(null, target.ipv6(), target.port())));
-      add(BRIEF, "an IPv6 client's datagrams return", it -> Datagrams.echoes(it, target.ipv6()));
-    }
+    add(CALM, "consumers on the hosts use IPv6", it -> Streams.consumersOnHosts(it, ipv6));
+    add(
+        BRIEF,
+        "an IPv6 client exchanges data",
+        it -> Streams.bothDirections(it, it.connect(null, target.ipv6(), target.port())));
+    add(BRIEF, "an IPv6 client's datagrams return", it -> Datagrams.echoes(it, target.ipv6()));
   }
 
   private void datagrams() {
@@ -183,12 +181,10 @@ final class Rules {
         BRIEF,
         "a name with a large answer resolves over TCP",
         it -> Datagrams.lookUp(it, NameServer.Name.LARGE));
-    if (plan.hasFullNetwork(target)) {
-      add(
-          BRIEF,
-          "a name resolves while the first name server is down",
-          it -> Datagrams.lookUp(it, NameServer.Name.SECOND));
-    }
+    add(
+        BRIEF,
+        "a name resolves while the first name server is down",
+        it -> Datagrams.lookUp(it, NameServer.Name.SECOND));
   }
 
   private void inAndOut(Timing timing, String claim, Dialogue dialogue) {

@@ -71,11 +71,10 @@ public final class Servers {
   }
 
   /** Returns when the server knows the pattern. It ends with the power of its hosts. */
-  void start(Target target, HostGroup hosts, Suite.Plan plan)
-      throws IOException, InterruptedException {
+  void start(Target target, HostGroup hosts) throws IOException, InterruptedException {
     Path folder = hosts.folder();
     if (target.isMachine()) {
-      hosts.up(target.home(), Programs.concat(network(target, plan), guest(target, folder)));
+      hosts.up(target.home(), Programs.concat(network(target), guest(target, folder)));
     } else {
       new ProcessBuilder(
               Programs.concat(Lab.on(target.home()), target.serverCommand(folder + SCRIPT)))
@@ -126,7 +125,7 @@ public final class Servers {
     };
   }
 
-  private static List<String> network(Target target, Suite.Plan plan) {
+  private static List<String> network(Target target) {
     List<String> options = new ArrayList<>();
     switch (target.way()) {
       case PUBLISHED -> {
@@ -142,10 +141,8 @@ public final class Servers {
       case BRIDGE -> {
         options.addAll(List.of("--bridge=" + Lab.BRIDGE, "--address=" + target.ipv4() + "/24"));
         options.addAll(List.of("--gateway=" + Site.CLIENT, "--dns=" + Site.NAME_SERVERS.get(0)));
-        if (plan.hasFullNetwork(target)) {
-          options.addAll(
-              List.of("--address=" + target.ipv6() + "/64", "--dns=" + Site.NAME_SERVERS.get(1)));
-        }
+        options.addAll(
+            List.of("--address=" + target.ipv6() + "/64", "--dns=" + Site.NAME_SERVERS.get(1)));
       }
     }
     return options;

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
@@ -14,6 +16,7 @@ final class Streams {
   private static final int WINDOW_FILLER_BYTES = 12_000_000;
 
   private static final Duration LONGEST_STALL = Duration.ofSeconds(8);
+  private static final Duration PULSE = Duration.ofMillis(200);
 
   private Streams() {}
 
@@ -107,9 +110,47 @@ final class Streams {
     Conversation server = client.connect();
     server.order("send %s", file);
     Thread.sleep(pause.toMillis());
-    Duration stall = server.expect(file);
-    if (client.phase.isCalm() && stall.compareTo(LONGEST_STALL) > 0) {
-      throw new IOException("it stalled for " + stall.toSeconds() + " s after the pause");
+    if (!client.phase.isCalm()) {
+      server.expect(file);
+      return;
+    }
+    AtomicLong answers = new AtomicLong();
+    AtomicBoolean done = new AtomicBoolean();
+    Conversation other = client.connect();
+    client.together(
+        List.of(
+            () -> {
+              while (!done.get()) {
+                other.order("say ok");
+                other.expectLine("ok");
+                answers.incrementAndGet();
+                Thread.sleep(PULSE);
+              }
+            },
+            () -> {
+              try {
+                resume(server, file, answers);
+              } finally {
+                done.set(true);
+              }
+            }));
+  }
+
+  /**
+   * Measures a stall in the answers of the same server on another connection. By the clock, a busy
+   * computer would look like a lost window update.
+   */
+  private static void resume(Conversation server, Payload file, AtomicLong answers)
+      throws IOException {
+    for (Payload chunk : file.chunks()) {
+      long before = answers.get();
+      server.expect(chunk);
+      Duration stall = PULSE.multipliedBy(answers.get() - before);
+      if (stall.compareTo(LONGEST_STALL) > 0) {
+        throw new IOException(
+            "it stalled for %d s after the pause, while the server answered others"
+                .formatted(stall.toSeconds()));
+      }
     }
   }
 

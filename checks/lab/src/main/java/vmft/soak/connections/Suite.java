@@ -1,5 +1,6 @@
 package vmft.soak.connections;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,9 +11,10 @@ import java.util.Random;
 import java.util.stream.Stream;
 import vmft.cluster.HostGroup;
 import vmft.demo.scenario.Demo;
+import vmft.demo.scenario.FaultLoop;
+import vmft.demo.scenario.Faults;
 import vmft.demo.scenario.Proof;
 import vmft.demo.scenario.Screen;
-import vmft.picture.PictureData.Check;
 import vmft.soak.connections.Rules.Rule;
 import vmft.soak.connections.Rules.Timing;
 
@@ -20,7 +22,7 @@ import vmft.soak.connections.Rules.Timing;
  * Checks the {@link Rules} twice: while all is calm, and through takeovers. All targets run at the
  * same time, so that they wait out the silences together.
  */
-public final class Suite {
+public final class Suite implements FaultLoop.Clients, Closeable {
   /** Targets that boot or get heavy traffic at once. */
   private static final int BUSY_TARGETS = 2;
 
@@ -29,31 +31,17 @@ public final class Suite {
    *
    * @param only a part of the claims of the wanted rules
    * @param outageSeconds one for each takeover
-   * @param earlierRelease whether the hosts run one
    */
   public record Plan(
       List<Target> machines,
       String only,
       Duration silence,
       List<Integer> outageSeconds,
-      boolean quick,
-      boolean earlierRelease) {
-    /** Whether it has IPv6 and two name servers. On a bridge, 1.0.0 takes neither. */
-    boolean hasFullNetwork(Target target) {
-      return !earlierRelease || target.way() != Target.Way.BRIDGE;
-    }
-
+      boolean quick) {
     public boolean hasRules() {
       return machines.stream().anyMatch(it -> !Rules.of(it, this).isEmpty());
     }
   }
-
-  record Results(
-      boolean verdict,
-      List<Takeovers.Round> rounds,
-      Map<String, Long> checkedBytes,
-      List<Check> checks)
-      implements Demo.Result {}
 
   private final Plan plan;
   private final List<Target> targets;
@@ -61,10 +49,13 @@ public final class Suite {
   private final Screen screen;
   private final Verdicts verdicts;
   private final Random random;
+  private final Site site;
   private final List<Takeovers.Round> rounds = new ArrayList<>();
   private final long start = System.nanoTime();
 
-  public Suite(Plan plan, HostGroup hosts, long seed, Screen screen) {
+  public Suite(Plan plan, HostGroup hosts, long seed, Screen screen)
+      throws IOException, InterruptedException {
+    site = new Site();
     this.plan = plan;
     this.hosts = hosts;
     this.screen = screen;
@@ -73,25 +64,34 @@ public final class Suite {
     random = new Random(seed);
   }
 
-  public Demo.Result run(Servers servers) throws IOException, InterruptedException {
-    Site site = new Site();
-    try (site) {
-      servers.install(hosts.folder());
-      // A busy host must not cause a takeover. A killed replica is noticed without the limit.
-      hosts.startAll("--silence-limit=60000");
-      inTurns("answers", target -> servers.start(target, hosts, plan));
-      hosts.awaitProtection();
-      runCalmly();
-      if (!plan.outageSeconds.isEmpty()) {
-        runThroughTakeovers();
-      }
-    }
-    Proof proof = verdicts.proof();
-    String claim =
-        "%d machines behave like a plain socket, also in %d takeovers each"
-            .formatted(plan.machines.size(), rounds.size());
-    return new Results(
-        screen.conclude(proof, claim), rounds, verdicts.checkedBytes(), proof.checks());
+  public void start(Servers servers) throws IOException, InterruptedException {
+    servers.install(hosts.folder());
+    // A busy host must not cause a takeover. A killed replica is noticed without the limit.
+    hosts.startAll("--silence-limit=60000");
+    inTurns("answers", target -> servers.start(target, hosts));
+    hosts.awaitProtection();
+  }
+
+  public Faults faults() {
+    return plan.outageSeconds.isEmpty()
+        ? Faults.inTurn(this::runCalmly)
+        : Faults.inTurn(this::runCalmly, this::runThroughTakeovers);
+  }
+
+  @Override
+  public void audit(Proof proof) {
+    verdicts.proof().checks().forEach(proof::add);
+  }
+
+  public String claim(Map<String, Object> figures) {
+    figures.putAll(Map.of("rounds", rounds, "checkedBytes", verdicts.checkedBytes()));
+    return "%d machines behave like a plain socket, also in %d takeovers each"
+        .formatted(plan.machines.size(), rounds.size());
+  }
+
+  @Override
+  public void close() throws IOException {
+    site.close();
   }
 
   private void runCalmly() throws IOException, InterruptedException {

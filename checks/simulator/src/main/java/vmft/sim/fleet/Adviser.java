@@ -169,7 +169,7 @@ final class Adviser {
   private void readStatus() {
     String status = new Status(world).sentence(name);
     read(status);
-    // Older hosts only log their obstacles, and a waiting vmft up prints to its terminal.
+    // A host without a survey only logs obstacles, and a waiting vmft up prints to its terminal.
     boolean readsLogs = !world.reportsObstacles && status.contains(" to start it");
     if (readsLogs || hasForegroundUp() || (truth.exists() && !truth.description.detached())) {
       world.nodes.stream().map(it -> it.lastWords.getOrDefault(name, "")).forEach(this::read);

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import vmft.host.decisions.Health;
 import vmft.host.loops.Decisions;
+import vmft.host.records.Copy;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
 import vmft.net.Publication;
@@ -13,8 +14,21 @@ import vmft.sim.StoreBug;
 interface Bugs extends Decisions {
   Bugs NONE = new Bugs() {};
 
-  /** Hosts whose commands take two writes, as during an upgrade. */
-  class Release13 implements Bugs {
+  /** Hosts that wait for a silence before each restart, as those of release 1.3 do. */
+  class WaitingForSilence implements Bugs {
+    @Override
+    public boolean hasEnded(MachineRecord machine) {
+      return false;
+    }
+
+    @Override
+    public boolean owesReport(MachineRecord machine, String host) {
+      return Copy.on(host, machine.stores()).isPresent();
+    }
+  }
+
+  /** Hosts whose commands take two writes, too, as during an upgrade. */
+  class Release13 extends WaitingForSilence {
     @Override
     public boolean hasTransactions() {
       return false;

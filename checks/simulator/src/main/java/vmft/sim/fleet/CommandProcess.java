@@ -167,6 +167,9 @@ final class CommandProcess extends Task implements MachineCommand.Inputs, Servic
   }
 
   @Override
+  public void keepReleases(Blueprint old) {} // its guests have none
+
+  @Override
   public void stopServices() throws IOException {
     node.requireReal("stops services");
     world.replicas(folder.location()).stream()
@@ -190,7 +193,7 @@ final class CommandProcess extends Task implements MachineCommand.Inputs, Servic
   }
 
   @Override
-  public Optional<Blueprint> ofOlderRelease(Observation seen) {
+  public Optional<Blueprint> ofOlderRelease() {
     return Optional.empty();
   }
 

@@ -37,13 +37,13 @@ public final class FleetSimulation {
   public enum Focus {
     /** Several machines of all kinds, and many commands. */
     FLEET,
-    /**
-     * A fleet whose replicas take no second backup. Every tenth seed of a fleet has such replicas.
-     */
+    /** A fleet whose replicas take no second backup. */
     PAIRS,
-    /** A fleet whose arbiter reports no changes, like that of 1.0.0. So is every tenth seed. */
+    /** A fleet whose arbiter reports no changes. */
     POLLING,
-    /** One durable machine, and faults of disks. */
+    /** A fleet whose hosts never finish a survey, and so report no obstacles. */
+    UNSURVEYED,
+    /** One durable machine, and faults of disks. Every tenth seed polls, and one is unsurveyed. */
     STORES
   }
 
@@ -61,11 +61,13 @@ public final class FleetSimulation {
       nodes.get(random.below(count)).guest = "g2";
     }
     world = new World(random, nodes, bugs, story);
-    world.onlyPairs = focus == Focus.PAIRS || (focus == Focus.FLEET && seed % 10 == 9);
+    world.onlyPairs = focus == Focus.PAIRS;
     world.sharesRuns = seed % 16 == 13;
-    world.reportsChanges = (focus == Focus.FLEET || focus == Focus.STORES) && seed % 10 != 0;
-    world.reportsObstacles = world.reportsChanges && !world.onlyPairs && seed % 10 != 7;
-    world.reportsUsedBytes = seed % 10 != 8;
+    boolean stores = focus == Focus.STORES;
+    world.reportsChanges =
+        focus == Focus.FLEET || focus == Focus.UNSURVEYED || (stores && seed % 10 != 0);
+    world.reportsObstacles =
+        focus == Focus.FLEET || (stores && world.reportsChanges && seed % 10 != 7);
     world.givesHeadStart = focus == Focus.FLEET && seed % 10 == 6;
     if (seed % 2 == 0) {
       world.durables = world.durables.withoutBusyInterval();

@@ -20,7 +20,6 @@ import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
 import vmft.host.records.Obstacle;
-import vmft.host.records.OwnAddress;
 
 /** {@code vmft host}: runs a {@link HostController} and a {@link Supervisor}. */
 final class HostProcess extends Task implements HostController.Host, Supervisor.Host {
@@ -103,7 +102,7 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
     }
   }
 
-  /** Ends no job, so that a survey never comes to its report, as if the release had none. */
+  /** Ends no job, so that a survey never comes to its report. */
   private final class Idle extends Punctual {
     @Override
     public <T> Promise<T> call(Job<T> job) {
@@ -141,10 +140,10 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
         Optional.of(disk),
         false,
         node.witness ? 0 : 7500,
-        OwnAddress.Support.YES,
+        true,
         false,
-        HostFacts.Amd64.YES,
-        world.bugs.hasTransactions());
+        true,
+        world.bugs.hasTransactions() ? "2.0.0" : "");
   }
 
   @Override

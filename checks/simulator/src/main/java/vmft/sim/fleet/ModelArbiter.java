@@ -258,14 +258,6 @@ final class ModelArbiter {
     return decoded;
   }
 
-  long termOf(String machine) {
-    return terms.entrySet().stream()
-        .filter(it -> MachineId.displayName(it.getKey().name()).equals(machine))
-        .mapToLong(Map.Entry::getValue)
-        .max()
-        .orElse(0);
-  }
-
   Claims claimsOf(String machine) {
     return new Claims(fleet().machine(machine));
   }

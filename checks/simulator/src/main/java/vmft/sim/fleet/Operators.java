@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import vmft.host.decisions.Adoption;
 import vmft.host.decisions.UpRequest;
 import vmft.host.records.Blueprint;
@@ -105,16 +106,23 @@ final class Operators {
    * description or was sent to another host. An {@code up} that was accepted is never repeated.
    */
   void upOnceItRuns(Truth truth) {
-    if (!needsUp(truth) || truth.survivors().isEmpty()) {
+    if (!needsUp(truth)) {
+      return;
+    }
+    if (truth.survivors().isEmpty()) {
+      // A host that has just returned may still have been recorded as drained.
+      repeat(truth, "is drained");
       return;
     }
     if (!earlyUps.containsKey(truth)) {
       upEverywhere(truth);
     }
-    for (CommandProcess early : List.copyOf(earlyUps.get(truth))) {
-      if (!early.isAlive()
-          && (early.lastWords.contains("type this command on")
-              || early.lastWords.contains("so it starts there"))) {
+    repeat(truth, "type this command on", "so it starts there");
+  }
+
+  private void repeat(Truth truth, String... refusals) {
+    for (CommandProcess early : List.copyOf(earlyUps.getOrDefault(truth, List.of()))) {
+      if (!early.isAlive() && Stream.of(refusals).anyMatch(early.lastWords::contains)) {
         earlyUps.get(truth).remove(early);
         plainUp(early.node, truth.name);
       }

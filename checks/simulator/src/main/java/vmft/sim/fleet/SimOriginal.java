@@ -9,6 +9,7 @@ import vmft.host.records.Copy;
 import vmft.host.records.HostDisk;
 import vmft.host.records.KeptCopy;
 import vmft.host.records.Progress;
+import vmft.run.Clearance;
 import vmft.sim.SimVolume;
 import vmft.sim.fleet.Folder.Disk;
 import vmft.sim.fleet.Folder.Life;
@@ -72,13 +73,18 @@ final class SimOriginal implements Original {
   }
 
   @Override
-  public void copyTo(KeptCopy own) throws IOException {
+  public void copyTo(KeptCopy own, Optional<String> recycled, Clearance clearance)
+      throws IOException {
+    if (!list().equals(listing)) {
+      throw new IOException("the files have changed");
+    }
+    clearance.beforeWrite();
     Folder folder = world.folder(node, machine);
     folder.addGuest(blueprint);
     Optional<Disk> disk = own.disk().map(folder.life(blueprint).copies::get);
     Life into = folder.change(blueprint.life());
-    if (node.refusesWrites(world.now()) || !list().equals(listing)) {
-      throw new IOException("the disk is sick, or the files have changed");
+    if (node.refusesWrites(world.now())) {
+      throw new IOException("the disk is sick");
     }
     if (disk.isPresent()) {
       node.equipment.fill(disk.get());

@@ -289,6 +289,11 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   }
 
   @Override
+  public final Optional<ServicesReport.Version> release() {
+    return Optional.empty();
+  }
+
+  @Override
   public final void pruneGuests() {
     Folder.Life life = process.folder.life(blueprint);
     if (!Folder.guestOf(blueprint).equals(life.replacedGuest)) {
@@ -368,8 +373,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   final ReplicaReport report() {
     String machine = process.records().key(truth.name).name();
-    VolumeReport volume =
-        world.reportsUsedBytes ? new VolumeReport(Equipment.VOLUME_BYTES, 0, null) : null;
+    VolumeReport volume = new VolumeReport(Equipment.VOLUME_BYTES, 0, null);
     Reach reach = new Reach(true, List.of(), null, storeReport(), null, volume, null, null);
     return new ReplicaReport(
         null,

@@ -4,7 +4,6 @@ import static vmft.sim.EventQueue.SECOND;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import vmft.sim.Report;
 import vmft.sim.Violation;
 
@@ -67,7 +66,7 @@ record SpareTrial(World world, HostFaults faults) {
       }
     }
     // Otherwise the drain meets hosts that have not noticed yet.
-    if (world.random.chance(50) && (lacksCard || world.reportsUsedBytes)) {
+    if (world.random.chance(50)) {
       world.runFor(SURVEY);
       List<String> named = new Status(world).spares(truth.name);
       for (Node spare : spares) {
@@ -103,11 +102,10 @@ record SpareTrial(World world, HostFaults faults) {
     if (truth.survivors().size() != 1) {
       return; // another machine has made room, or this one has been stopped meanwhile
     }
-    // A spare that cannot learn the need for room tries again, and the drain may just meet that.
-    Predicate<String> explains =
-        it -> namesAny(it, spares) || (!world.reportsUsedBytes && it.contains("no backup yet"));
     Violation.unless(
-        drain.lines.stream().filter(it -> it.startsWith(truth.name)).anyMatch(explains),
+        drain.lines.stream()
+            .filter(it -> it.startsWith(truth.name))
+            .anyMatch(it -> namesAny(it, spares)),
         CAUSE,
         drain.lines::toString);
     for (Node observer : world.nodes) {

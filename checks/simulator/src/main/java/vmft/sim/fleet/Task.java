@@ -22,6 +22,7 @@ import vmft.host.loops.Promise;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.KeptCopy;
+import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
 import vmft.host.records.Records.Write;
 import vmft.tas.Reached;
@@ -228,10 +229,10 @@ abstract class Task implements EventLoop, ClusterClient {
 
   /** Takes no time: the fetch that follows it has a random delay of its own. */
   @Override
-  public final Promise<Long> term(String machine) {
-    long term = world.arbiter.termOf(machine);
-    world.tell(this, "finds", machine, "in term", term, "before a fetch");
-    return Promise.of(term);
+  public final Promise<MachineRecord> readAgain(String machine) {
+    MachineRecord now = world.arbiter.fleet().machine(machine);
+    world.tell(this, "finds", machine, "in term", now.term(), "before a fetch");
+    return Promise.of(now);
   }
 
   @Override

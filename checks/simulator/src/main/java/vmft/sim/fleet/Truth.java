@@ -58,6 +58,9 @@ final class Truth {
   /** The winner of the newest term; null if that is no replica. */
   SimReplica holder;
 
+  /** The last holder that was shut down before it had heard that it had taken over. */
+  private SimReplica endedWithoutVerdict;
+
   /** The backup that its claim has named; null for none. */
   private SimReplica heir;
 
@@ -259,7 +262,10 @@ final class Truth {
         boolean excused =
             world.waives(Waiver.SILENT_HOST, node.wellSince + TIME_TO_SPEAK > replica.decidedAt)
                 || world.waives(Waiver.FILES_LOST, node.wasWiped)
-                || world.waives(Waiver.DAMAGED_STORE, isDamaged(node));
+                || world.waives(
+                    Waiver.DAMAGED_STORE,
+                    isDamaged(node)
+                        || node.syncFailedAt > Math.max(0, replica.decidedAt - TIME_TO_SPEAK));
         require(excused, FURTHER, replica.node, "starts instead of", node);
       }
     }
@@ -339,8 +345,12 @@ final class Truth {
     boolean saving =
         holder != null && holder != replica && (holder.process.isAlive() || holder.isSaved());
 
-    boolean missesVerdict =
-        replica == holder && replica.state == ReplicaState.CLAIMING_TO_TAKE_OVER;
+    boolean claims = replica.state == ReplicaState.CLAIMING_TO_TAKE_OVER;
+    if (claims && replica == holder) {
+      endedWithoutVerdict = replica;
+    }
+    // Its heir may end a moment later, and has heard no more.
+    boolean missesVerdict = claims && holder != null && holder == endedWithoutVerdict;
     boolean couldSave = replica.node.sickUntil <= replica.decidedAt && !missesVerdict;
     if (exists() && !saving && replica.blueprint.life().equals(life())) {
       require(

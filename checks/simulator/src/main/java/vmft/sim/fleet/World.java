@@ -51,7 +51,9 @@ final class World {
   private final Map<HostAndPort, SimReplica> listeners = new HashMap<>();
   private final AtomicLong counter;
 
-  /** Whether replicas have no names, like those of release 1.0.0, and so at most one backup. */
+  /**
+   * Whether replicas have no names, as on hosts with very long names, and so at most one backup.
+   */
   boolean onlyPairs;
 
   /** Whether other threads use a durable primary while its guest runs. */
@@ -60,11 +62,8 @@ final class World {
   /** Whether hosts can wait for changes. */
   boolean reportsChanges;
 
-  /** Whether hosts report their obstacles, which those of release 1.1 do not. */
+  /** Whether the hosts' surveys end. Otherwise they report no obstacles. */
   boolean reportsObstacles;
-
-  /** Whether replicas say how much of their volume is used. */
-  boolean reportsUsedBytes = true;
 
   /** Whether services boot before their backup joins, as they do on one computer. */
   boolean givesHeadStart;
@@ -111,7 +110,6 @@ final class World {
     sharesRuns = other.sharesRuns;
     reportsChanges = other.reportsChanges;
     reportsObstacles = other.reportsObstacles;
-    reportsUsedBytes = other.reportsUsedBytes;
     givesHeadStart = other.givesHeadStart;
     byName.putAll(other.byName);
     nodes.addAll(other.givenUp);
@@ -241,9 +239,7 @@ final class World {
               Duration.ofMillis(random.between(500, 10_000))));
     }
 
-    /**
-     * Returns these settings as release 1.1 has them, which sends a batch for each output at once.
-     */
+    /** Returns these settings with a batch for each output at once. */
     DurableSettings withoutBusyInterval() {
       ProtocolSettings.Log log = settings.log();
       var eager =

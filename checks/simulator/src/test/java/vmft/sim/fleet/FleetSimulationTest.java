@@ -41,7 +41,9 @@ import vmft.host.records.HostRecord;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
+import vmft.host.records.Obstacle;
 import vmft.host.records.Records.Reliance;
+import vmft.host.records.Room;
 import vmft.net.Publication;
 import vmft.sim.Report;
 import vmft.sim.Waiver;
@@ -248,16 +250,6 @@ class FleetSimulationTest {
   }
 
   @Test
-  void spareThatCannotLearnTheNeedForRoomReportsItAfterItsNextAttempt() {
-    assertPassesThrough(
-        600007598,
-        Focus.FLEET,
-        "drain@a bank runs on c. It has no backup yet",
-        "bank@b fails: the copy does not fit",
-        "arbiter bank.lack.* room");
-  }
-
-  @Test
   void storeOfABackupThatWasGivenUpBeforeItsFirstRecordIsWaived() {
     assertPassesThrough(
         8440049, Focus.PAIRS, "arbiter is founded anew", "shop@b Join", "waiver unrecorded-copy");
@@ -267,7 +259,7 @@ class FleetSimulationTest {
   void witnessThatHasLostTheOnlyVolumeSaysSo() {
     assertPassesThrough(
         1700021157,
-        Focus.FLEET,
+        Focus.UNSURVEYED,
         Bugs.NONE,
         "arbiter shop 1 new.*copies=witness",
         "witness loses its files",
@@ -289,8 +281,8 @@ class FleetSimulationTest {
   void newKeepsAVolumeThatTheSettingsOfANewArbiterLack() {
     assertPassesThrough(
         1710024687,
-        Focus.FLEET,
-        Bugs.NONE,
+        Focus.UNSURVEYED,
+        new Bugs.WaitingForSilence(),
         "n19 types: up bank",
         "arbiter bank 3 .*copies=b",
         "b types: up bank .*anew=true",
@@ -301,12 +293,25 @@ class FleetSimulationTest {
   void upThatHasWonUnnoticedKeepsTheGuestForTheNextBoot() {
     assertPassesThrough(
         1720011267,
-        Focus.FLEET,
+        Focus.UNSURVEYED,
         Bugs.NONE,
         "arbiter extra 1 new",
         "arbiter extra 2 new",
         "command@b is done: None",
         "extra@b .* is UNPROTECTED");
+  }
+
+  @Test
+  void upWaitsForTheClaimOfAReplicaThatHasJustRestoredItsDescription() {
+    assertPassesThrough(
+        1730028011,
+        Focus.FLEET,
+        Bugs.NONE,
+        "arbiter is founded anew",
+        "arbiter bank.want 1",
+        "a types: up bank",
+        "arbiter bank 3 .*host=d",
+        "bank@d .* is PRIMARY");
   }
 
   @Test
@@ -416,16 +421,85 @@ class FleetSimulationTest {
         .noneMatch(it -> it.contains(" reaches ["));
   }
 
-  /**
-   * The primary in this seed does not say how much room it needs, so only a failed copy shows that.
-   */
   @Test
-  void upInTheForegroundStopsRepeatingACopyThatDoesNotFit() {
-    List<String> story = new ArrayList<>();
-    Report report = FleetSimulation.run(11002228, Focus.FLEET, new Bugs.Release13(), story::add);
+  void fetchThatAnotherProcessOfItsHostHasOvertakenCopiesNothing() {
+    List<String> sequel =
+        assertPassesThrough(
+            1740051156,
+            Focus.FLEET,
+            new Bugs.WaitingForSilence(),
+            "bank@b This host keeps a copy of bank",
+            "host@b finds bank in term 4 before a fetch");
 
-    assertThat(report.violation()).isEmpty();
-    assertThat(story).anyMatch(it -> it.endsWith("bank@c WAITING: the copy does not fit"));
+    assertThat(sequel).noneMatch(it -> it.contains("set aside as i172"));
+  }
+
+  @Test
+  void fetchKeepsTheOlderVolumeIfTheOriginalIsLost() {
+    assertPassesThrough(
+        1740083170, Focus.FLEET, Bugs.NONE, "host@c asks a for the files of kv", "a is lost");
+  }
+
+  @Test
+  void shutdownOfAllHostsDuringAHandOverMayLoseTheMemory() {
+    assertPassesThrough(
+        1740046556,
+        Focus.FLEET,
+        new Bugs.WaitingForSilence(),
+        "bank@c i32 is AWAITING_HEIR",
+        "waiver cannot-save");
+  }
+
+  @Test
+  void replicaThatBootedAtTheOldArbiterOverwritesNoVolumeOfTheNewOne() {
+    assertPassesThrough(
+        1740047336,
+        Focus.FLEET,
+        Bugs.NONE,
+        "arbiter is founded anew",
+        "bank@c i7 is UNPROTECTED in term 4",
+        "arbiter bank 8 i112;booted=true",
+        "bank@c .* set aside .* not known as a backup");
+  }
+
+  @Test
+  void drainDoesNotNameItsOwnHostAsTheBackup() {
+    assertPassesThrough(
+        24715, Focus.FLEET, Bugs.NONE, "a drains", "drain@a bank runs on b. .*c lacks room");
+  }
+
+  @Test
+  void upIsRepeatedOnAHostWhoseDrainHasJustEnded() {
+    assertPassesThrough(
+        1750056651,
+        Focus.FLEET,
+        Bugs.NONE,
+        "command@c fails: c is drained",
+        "kv@c Recover|kv@c Start");
+  }
+
+  @Test
+  void foregroundUpWaitsForTheClaimOfAReplicaAtANewArbiter() {
+    assertPassesThrough(
+        1750062393,
+        Focus.FLEET,
+        Bugs.NONE,
+        "arbiter is founded anew",
+        "command@c is done",
+        "arbiter kv 2 i9",
+        "kv@c Join");
+  }
+
+  @Test
+  void restoredStoreStartsIfTheDiskOfTheFurtherOneFails() {
+    assertPassesThrough(
+        1750086674,
+        Focus.FLEET,
+        Bugs.NONE,
+        "b is restored",
+        "c fails a sync of a store",
+        "arbiter bank.fork.*left=c/i19",
+        "waiver damaged-store");
   }
 
   @Test
@@ -455,8 +529,9 @@ class FleetSimulationTest {
   /**
    * @param first the seed that has last shown a rare bug. The search goes on from there if it no
    *     longer does, and prints the next one.
+   * @return the seed that shows it
    */
-  private static void assertFinds(String invariant, long first, Bugs bug) {
+  private static long assertFinds(String invariant, long first, Bugs bug) {
     OptionalLong found =
         LongStream.range(first, first + SEARCH)
             .filter(seed ->
@@ -468,6 +543,7 @@ class FleetSimulationTest {
 
     assertThat(found).as(invariant).isPresent();
     System.out.printf("seed %d breaks: %s%n", found.getAsLong(), invariant);
+    return found.getAsLong();
   }
 
   /** Replaces one reason to wait. */
@@ -643,16 +719,28 @@ class FleetSimulationTest {
         });
   }
 
+  /** Hosts that misjudge their room, as if another program filled their disks during a join. */
+  private static class Optimists implements Bugs {
+    @Override
+    public Optional<Obstacle> obstacleToJoin(Room room, long neededBytes) {
+      return Optional.empty();
+    }
+  }
+
   @Test
   void findsHalfCopyThatStays() {
-    assertFinds(
-        SpareTrial.ROOM,
-        new Bugs() {
-          @Override
-          public boolean givesUpHalfCopy(Retention retention, Observation seen, NextStep step) {
-            return false;
-          }
-        });
+    long seed =
+        assertFinds(
+            SpareTrial.ROOM,
+            42,
+            new Optimists() {
+              @Override
+              public boolean givesUpHalfCopy(Retention retention, Observation seen, NextStep step) {
+                return false;
+              }
+            });
+
+    assertThat(FleetSimulation.run(seed, Focus.FLEET, new Optimists(), null).violation()).isEmpty();
   }
 
   /** Takes one identity for another. */

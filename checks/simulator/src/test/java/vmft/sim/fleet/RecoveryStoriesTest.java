@@ -260,10 +260,7 @@ class RecoveryStoriesTest {
         FleetSimulationTest.insteadOf(
             NextStep.Reason.OLDER_COPY,
             (seen, here) ->
-                seen.machine().isLost()
-                    ? new NextStep.Start(
-                        here.currentCopy(seen.machine()), false, Reliance.DESCRIPTION_AND_SILENCE)
-                    : null);
+                new NextStep.Start(here.currentCopy(seen.machine()), false, Reliance.DESCRIPTION));
 
     assertThatThrownBy(() -> restorePrimary(ignoresProgress)).hasMessageStartingWith(Truth.FURTHER);
   }

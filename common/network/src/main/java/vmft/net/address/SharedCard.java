@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import vmft.net.BootHold;
 import vmft.net.address.NeighbourMessage.Kind;
 import vmft.net.address.NeighbourMessage.Signature;
 import vmft.packet.EthernetFrame;
@@ -110,6 +111,7 @@ public final class SharedCard {
   /** The sender of the last packet for the guest. */
   private IpAddress client;
 
+  private boolean hasHeardGuest;
   private Rival rival;
   private long tickedAt;
   private long termAt = NEVER;
@@ -159,6 +161,8 @@ public final class SharedCard {
       announceSoon(now);
     } else if (now - termAt < NEW_TERM_MILLIS && wires.load().leavesRoomForRoutine()) {
       announce(now);
+    } else if (!hasHeardGuest && now - termAt < BootHold.LIMIT.toMillis()) {
+      refresh(now); // it boots, and its clients would give up if nobody had its address
     }
   }
 
@@ -183,6 +187,7 @@ public final class SharedCard {
   /** Transmits a released frame; false if it was dropped. */
   public synchronized boolean fromGuest(byte[] frame, long now) {
     Optional<NeighbourMessage> message = NeighbourMessage.parse(frame);
+    hasHeardGuest |= message.filter(it -> addresses.contains(it.sender())).isPresent();
     if (message.isPresent()) {
       return mayClaim(now) && relay(message.get(), EthernetFrame.destinationOf(frame), now);
     }

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import vmft.linux.Errno;
 import vmft.net.Flow;
 import vmft.net.GatewayPort;
 import vmft.net.LruTable;
@@ -160,7 +161,7 @@ final class DatagramForwarder {
       NativeSocket socket = ownFlows.get(flow);
       if (socket != null) {
         int result = socket.send(data);
-        if (result >= 0 || result == -Libc.EAGAIN) {
+        if (result >= 0 || result == -Errno.EAGAIN) {
           return;
         }
         ownFlows.remove(flow).close(); // an earlier datagram was refused, or the host has moved
@@ -169,7 +170,7 @@ final class DatagramForwarder {
       if (peer.isPresent()) {
         open(flow, peer.get(), answers).send(data);
       }
-    } catch (Libc.CallFailed e) {
+    } catch (CallFailed e) {
       report(flow, e);
     } catch (IOException e) {
       failures.accept(e);
@@ -187,16 +188,16 @@ final class DatagramForwarder {
           try {
             // The lookup counts as a use of the flow.
             ownFlows.get(flow).receive().map(Message::data).ifPresent(answers);
-          } catch (Libc.CallFailed e) {
+          } catch (CallFailed e) {
             report(flow, e);
           }
         });
     return socket;
   }
 
-  private void report(Flow flow, Libc.CallFailed failure) {
+  private void report(Flow flow, CallFailed failure) {
     if (flow.protocol() == Ipv4Packet.UDP) {
-      guest.sendUnreachable(flow, 0, failure.errno == Libc.ECONNREFUSED);
+      guest.sendUnreachable(flow, 0, failure.errno == Errno.ECONNREFUSED);
     }
   }
 }

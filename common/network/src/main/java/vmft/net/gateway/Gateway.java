@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import vmft.linux.Errno;
 import vmft.net.Flow;
 import vmft.net.GatewayPort;
 import vmft.net.Publication;
@@ -91,6 +92,7 @@ final class Gateway implements AutoCloseable {
   private final AtomicBoolean hasNews = new AtomicBoolean();
 
   private volatile boolean reachesGuest;
+  private volatile boolean machineBoots;
   private volatile List<Publication> wanted;
 
   /**
@@ -132,7 +134,7 @@ final class Gateway implements AutoCloseable {
     for (Publication port : publications) {
       try {
         open(port);
-      } catch (Libc.CallFailed e) {
+      } catch (CallFailed e) {
         throw new IOException(explain(port, e), e);
       }
     }
@@ -144,8 +146,8 @@ final class Gateway implements AutoCloseable {
   private void openTwin(Publication twin) {
     try {
       open(twin);
-    } catch (Libc.CallFailed e) {
-      boolean hostLacksIpv6 = e.errno == Libc.EAFNOSUPPORT || e.errno == Libc.EADDRNOTAVAIL;
+    } catch (CallFailed e) {
+      boolean hostLacksIpv6 = e.errno == Errno.EAFNOSUPPORT || e.errno == Errno.EADDRNOTAVAIL;
       if (!hostLacksIpv6) {
         notes.accept("WARNING: only IPv4 clients are served: " + explain(twin, e) + ".");
       }
@@ -162,7 +164,7 @@ final class Gateway implements AutoCloseable {
     InetSocketAddress address =
         new InetSocketAddress(
             Publication.addressOf(port.host())
-                .orElseThrow(() -> new Libc.CallFailed(Libc.EADDRNOTAVAIL)),
+                .orElseThrow(() -> new CallFailed(Errno.EADDRNOTAVAIL)),
             port.port());
     NativeSocket socket =
         NativeSocket.open(poller, address, isTcp ? Ipv4Packet.TCP : Ipv4Packet.UDP);
@@ -214,14 +216,14 @@ final class Gateway implements AutoCloseable {
     }
   }
 
-  private static String explain(Publication port, Libc.CallFailed failure) {
+  private static String explain(Publication port, CallFailed failure) {
     String reason =
         switch (failure.errno) {
-          case Libc.EADDRINUSE ->
+          case Errno.EADDRINUSE ->
               "it is already in use; stop the program that has it, or choose another port";
-          case Libc.EACCES ->
+          case Errno.EACCES ->
               "a port below 1024 needs root or CAP_NET_BIND_SERVICE; grant that, or choose another port";
-          case Libc.EADDRNOTAVAIL ->
+          case Errno.EADDRNOTAVAIL ->
               "this host does not have that address; name one that it has, or none";
           default -> failure.getMessage();
         };
@@ -300,6 +302,11 @@ final class Gateway implements AutoCloseable {
     tcp.setMachineStopped(stopped);
   }
 
+  /** Thread-safe. */
+  void setMachineBooting(boolean booting) {
+    machineBoots = booting;
+  }
+
   /** Makes {@link #takeTurn} return. Thread-safe. */
   void wakeUp() {
     if (!hasNews.getAndSet(true)) {
@@ -359,11 +366,11 @@ final class Gateway implements AutoCloseable {
 
   /**
    * Closes the TCP ports while the guest is lost, so that clients and load balancers turn to
-   * another host. A single switch has no other host, and a stopped machine is silent on all of
-   * them.
+   * another host. A single switch has no other host, and a machine that is stopped or waits for its
+   * boot is silent on all of them.
    */
   private void followGuest() throws IOException {
-    if (tcp.isMachineStopped()) {
+    if (tcp.isMachineStopped() || machineBoots) {
       guest.forgetSilence();
     }
     boolean lost = site.isEveryHost() && guest.isSilentFor(site.lossTimeout());
@@ -373,7 +380,7 @@ final class Gateway implements AutoCloseable {
       publish(published);
     }
     refuses = lost;
-    reachesGuest = guest.isFound() && !lost;
+    reachesGuest = guest.isFound() && !lost && !machineBoots;
   }
 
   /** Whether new clients get to the guest, at worst after the pause of a takeover. Thread-safe. */

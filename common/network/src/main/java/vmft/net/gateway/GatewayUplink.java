@@ -162,6 +162,11 @@ public final class GatewayUplink implements AutoCloseable {
     gateway.setMachineStopped(stopped);
   }
 
+  /** Says whether the hosts are about to boot the machine, so that new clients wait for it. */
+  public void setMachineBooting(boolean booting) {
+    gateway.setMachineBooting(booting);
+  }
+
   /** Publishes other ports. Open connections stay, and a port that is taken is retried. */
   public void publish(List<Publication> ports) {
     publications = ports.stream().distinct().toList();

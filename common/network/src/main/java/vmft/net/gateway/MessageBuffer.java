@@ -1,12 +1,14 @@
 package vmft.net.gateway;
 
-import com.sun.jna.Memory;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Optional;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 
 /** Native memory for one message, and the kernel's encoding of its address. */
 final class MessageBuffer {
@@ -29,8 +31,9 @@ final class MessageBuffer {
   private static final int NAME = 72;
   private static final int CONTROL = 104;
 
-  final Memory data = new Memory(DATA_BYTES);
-  private final Memory header = new Memory(CONTROL + CONTROL_BYTES);
+  final ByteBuffer data = Native.allocate(DATA_BYTES);
+  final long dataAddress = Native.addressOf(data);
+  private final ByteBuffer header = Native.allocate(CONTROL + CONTROL_BYTES);
 
   /**
    * @param peer null on a Unix socket
@@ -39,48 +42,48 @@ final class MessageBuffer {
   record Message(InetSocketAddress peer, byte[] control, byte[] data) {}
 
   MessageBuffer() {
-    header.clear();
-    header.setPointer(0, header.share(NAME));
-    header.setPointer(16, header.share(VECTOR));
-    header.setLong(24, 1);
-    header.setPointer(32, header.share(CONTROL));
-    header.setPointer(VECTOR, data);
+    long start = Native.addressOf(header);
+    header.putLong(0, start + NAME).putLong(16, start + VECTOR).putLong(24, 1);
+    header.putLong(32, start + CONTROL).putLong(VECTOR, dataAddress);
   }
 
   /** Empty if no message waits. */
-  Optional<Message> receive(int socket) throws Libc.CallFailed {
+  Optional<Message> receive(int socket) throws CallFailed {
     setLengths(CONTROL_BYTES, DATA_BYTES);
     int length;
     do {
-      length = Libc.result(Libc.recvmsg(socket, header, MSG_CMSG_CLOEXEC));
-    } while (length == -Libc.EINTR);
-    if (length == -Libc.EAGAIN) {
+      length = (int) Libc.RECVMSG.call(socket, header, MSG_CMSG_CLOEXEC);
+    } while (length == -Errno.EINTR);
+    if (length == -Errno.EAGAIN) {
       return Optional.empty();
     }
     if (length < 0) {
-      throw new Libc.CallFailed(-length);
+      throw new CallFailed(-length);
     }
     return Optional.of(
         new Message(
-            header.getInt(NAME_LENGTH) == 0
-                ? null
-                : decode(header.getByteArray(NAME, ADDRESS_BYTES)),
-            header.getByteArray(CONTROL, (int) header.getLong(CONTROL_LENGTH)),
-            data.getByteArray(0, length)));
+            header.getInt(NAME_LENGTH) == 0 ? null : decode(bytesOf(header, NAME, ADDRESS_BYTES)),
+            bytesOf(header, CONTROL, (int) header.getLong(CONTROL_LENGTH)),
+            bytesOf(data, 0, length)));
+  }
+
+  private static byte[] bytesOf(ByteBuffer buffer, int offset, int length) {
+    byte[] bytes = new byte[length];
+    buffer.get(offset, bytes);
+    return bytes;
   }
 
   void send(int socket, Message message) {
-    header.write(NAME, encode(message.peer), 0, ADDRESS_BYTES);
-    header.write(CONTROL, message.control, 0, message.control.length);
-    data.write(0, message.data, 0, message.data.length);
+    header.put(NAME, encode(message.peer)).put(CONTROL, message.control);
+    data.put(0, message.data);
     setLengths(message.control.length, message.data.length);
-    Libc.sendmsg(socket, header, 0);
+    Libc.SENDMSG.call(socket, header, 0);
   }
 
   private void setLengths(int controlBytes, int dataBytes) {
-    header.setInt(NAME_LENGTH, ADDRESS_BYTES);
-    header.setLong(CONTROL_LENGTH, controlBytes);
-    header.setLong(VECTOR + Long.BYTES, dataBytes);
+    header.putInt(NAME_LENGTH, ADDRESS_BYTES);
+    header.putLong(CONTROL_LENGTH, controlBytes);
+    header.putLong(VECTOR + Long.BYTES, dataBytes);
   }
 
   static byte[] encode(InetSocketAddress address) {

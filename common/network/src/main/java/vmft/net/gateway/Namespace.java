@@ -2,9 +2,6 @@ package vmft.net.gateway;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.sun.jna.Memory;
-import com.sun.jna.Pointer;
-import com.sun.jna.StringArray;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.invoke.VarHandle;
@@ -16,6 +13,9 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 import vmft.net.Flow;
 import vmft.net.GatewayPort;
 import vmft.net.gateway.NativeSocket.Option;
@@ -44,6 +44,7 @@ final class Namespace implements AutoCloseable {
           "ipv4/tcp_slow_start_after_idle", "0",
           "ipv4/tcp_tw_reuse", "1",
           // Handshakes and closed sockets outlast an outage, too.
+          "ipv4/tcp_syn_linear_timeouts", "120",
           "ipv4/tcp_synack_retries", "10",
           "ipv4/tcp_orphan_retries", "100");
 
@@ -55,10 +56,7 @@ final class Namespace implements AutoCloseable {
   private static final int TPACKET_V2 = 1;
   private static final int LENGTH_OFFSET = 8;
   private static final int FRAME_OFFSET = 12;
-  private static final int READ_AND_WRITE = 3;
-  private static final int MAP_SHARED = 1;
 
-  private static final int MFD_CLOEXEC = 1;
   private static final int FILE_ACTIONS_BYTES = 80;
   private static final int SIGKILL = 9;
 
@@ -81,25 +79,33 @@ final class Namespace implements AutoCloseable {
   Namespace(Poller poller) throws IOException {
     this.poller = poller;
     int[] ends = new int[2];
-    Libc.check(Libc.socketpair(Libc.AF_UNIX, Libc.SOCK_SEQPACKET | Libc.CLOEXEC, 0, ends));
+    CallFailed.check(
+        Libc.SOCKETPAIR.call(Libc.AF_UNIX, Libc.SOCK_SEQPACKET | Libc.O_CLOEXEC, 0, ends));
     try {
       child = new NativeSocket(poller, ends[0]).set(Option.SO_RCVTIMEO, ANSWER_SECONDS, 0, 0, 0);
       process = spawn(ends[1]);
     } finally {
-      Libc.close(ends[1]);
+      Libc.CLOSE.call(ends[1]);
     }
     try {
       receiveSockets();
       link = new NativeSocket(poller, spare.remove());
       link.set(Option.PACKET_QDISC_BYPASS, 1).set(Option.PACKET_VERSION, TPACKET_V2);
       link.set(Option.PACKET_RX_RING, BLOCK_BYTES, RING_BYTES / BLOCK_BYTES, SLOT_BYTES, SLOTS);
-      ringAddress = Libc.mmap(0, RING_BYTES, READ_AND_WRITE, MAP_SHARED, link.descriptor(), 0);
-      Libc.check(ringAddress);
+      ringAddress =
+          Libc.MMAP.call(
+              0,
+              RING_BYTES,
+              Libc.PROT_READ | Libc.PROT_WRITE,
+              Libc.MAP_SHARED,
+              link.descriptor(),
+              0);
+      CallFailed.check(ringAddress);
     } catch (IOException e) {
       endChild();
       throw new IOException(explain(e.getMessage()), e);
     }
-    ring = new Pointer(ringAddress).getByteBuffer(0, RING_BYTES).order(ByteOrder.nativeOrder());
+    ring = Native.at(ringAddress, RING_BYTES);
     link.watch(Poller.READABLE, ready -> {}); // the gateway reads after every wait
     child.watch(Poller.READABLE, ready -> lost = true);
   }
@@ -110,28 +116,44 @@ final class Namespace implements AutoCloseable {
         new ArrayList<>(
             List.of("vmft-gateway", GatewayPort.GUEST.toString(), GatewayPort.MAC.toString()));
     TUNING.forEach((name, value) -> arguments.addAll(List.of(name, value)));
-    int file = Libc.check(Libc.memfd_create("vmft-gateway", MFD_CLOEXEC));
-    try (InputStream resource = Namespace.class.getResourceAsStream("namespace");
-        Memory actions = new Memory(FILE_ACTIONS_BYTES);
-        StringArray argv = new StringArray(arguments.toArray(String[]::new));
-        StringArray environment = new StringArray(new String[0])) {
+    int file = CallFailed.check(Libc.MEMFD_CREATE.call("vmft-gateway", Libc.MFD_CLOEXEC));
+    try (InputStream resource = Namespace.class.getResourceAsStream("namespace")) {
+      ByteBuffer actions = Native.allocate(FILE_ACTIONS_BYTES);
       byte[] program = resource.readAllBytes();
-      Libc.check(Libc.write(file, program, program.length));
+      CallFailed.check(Libc.WRITE.call(file, program, program.length));
       int[] started = {0};
-      Libc.posix_spawn_file_actions_init(actions);
-      Libc.posix_spawn_file_actions_adddup2(actions, input, 0);
+      Libc.POSIX_SPAWN_FILE_ACTIONS_INIT.call(actions);
+      Libc.POSIX_SPAWN_FILE_ACTIONS_ADDDUP2.call(actions, input, 0);
       int errno =
-          Libc.posix_spawn(started, "/proc/self/fd/" + file, actions, null, argv, environment);
-      Libc.posix_spawn_file_actions_destroy(actions);
+          Libc.POSIX_SPAWN.require(
+              started,
+              "/proc/self/fd/" + file,
+              actions,
+              0,
+              vectorOf(arguments),
+              vectorOf(List.of()));
+      Libc.POSIX_SPAWN_FILE_ACTIONS_DESTROY.call(actions);
       if (errno != 0) {
         throw new IOException(
             "the gateway cannot start its child process: %s; check the limit of processes, and that vm.memfd_noexec is 0"
-                .formatted(Libc.strerror(errno)));
+                .formatted(Errno.text(errno)));
       }
       return started[0];
     } finally {
-      Libc.close(file);
+      Libc.CLOSE.call(file);
     }
+  }
+
+  /** Pointers to these texts, a null pointer, and then the texts. */
+  private static ByteBuffer vectorOf(List<String> texts) {
+    int at = (texts.size() + 1) * Long.BYTES;
+    ByteBuffer vector = Native.allocate(at + String.join(" ", texts).getBytes(UTF_8).length + 1);
+    for (String text : texts) {
+      byte[] bytes = text.getBytes(UTF_8);
+      vector.putLong(Native.addressOf(vector) + at).put(at, bytes);
+      at += bytes.length + 1;
+    }
+    return vector;
   }
 
   private static String explain(String reason) {
@@ -198,15 +220,15 @@ final class Namespace implements AutoCloseable {
   }
 
   private void endChild() {
-    Libc.kill(process, SIGKILL);
-    Libc.waitpid(process, null, 0);
+    Libc.KILL.call(process, SIGKILL);
+    Libc.WAITPID.call(process, 0, 0);
   }
 
   /** The poller closes the sockets that are in use. */
   @Override
   public void close() {
     endChild();
-    spare.forEach(Libc::close);
-    Libc.munmap(ringAddress, RING_BYTES);
+    spare.forEach(Libc.CLOSE::call);
+    Libc.MUNMAP.call(ringAddress, RING_BYTES);
   }
 }

@@ -5,6 +5,8 @@ import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.function.IntConsumer;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
 import vmft.packet.Ipv4Packet;
 
 /**
@@ -15,7 +17,7 @@ final class NativeSocket {
    * Clients must not take the descriptors that this process needs for its arbiter and its disks.
    */
   private static final int MAX_DESCRIPTOR =
-      Libc.getdtablesize() - Math.min(512, Libc.getdtablesize() / 4);
+      Libc.GETDTABLESIZE.require() - Math.min(512, Libc.GETDTABLESIZE.require() / 4);
 
   private static final int MSG_PEEK = 0x2;
   private static final int MSG_TRUNC = 0x20;
@@ -70,11 +72,11 @@ final class NativeSocket {
       if (descriptor > MAX_DESCRIPTOR) {
         throw new IOException(
             "this process may open only %d files, and needs two for each connection; raise 'ulimit -Hn', or LimitNOFILE of its service"
-                .formatted(Libc.getdtablesize()));
+                .formatted(Libc.GETDTABLESIZE.call()));
       }
       key = poller.add(this, descriptor);
     } catch (IOException e) {
-      Libc.close(descriptor);
+      Libc.CLOSE.call(descriptor);
       throw e;
     }
   }
@@ -89,7 +91,9 @@ final class NativeSocket {
     int family = like.getAddress() instanceof Inet6Address ? Libc.AF_INET6 : Libc.AF_INET;
     int type = protocol == Ipv4Packet.TCP ? Libc.SOCK_STREAM : Libc.SOCK_DGRAM;
     return new NativeSocket(
-        poller, Libc.check(Libc.socket(family, type | Libc.NONBLOCK | Libc.CLOEXEC, protocol)));
+        poller,
+        CallFailed.check(
+            Libc.SOCKET.call(family, type | Libc.O_NONBLOCK | Libc.O_CLOEXEC, protocol)));
   }
 
   int descriptor() {
@@ -111,32 +115,32 @@ final class NativeSocket {
   }
 
   NativeSocket set(Option option, int... value) {
-    Libc.setsockopt(descriptor, option.level, option.number, value, value.length * Integer.BYTES);
+    Libc.SETSOCKOPT.call(
+        descriptor, option.level, option.number, value, value.length * Integer.BYTES);
     return this;
   }
 
   /** Closes the socket on failure. */
-  NativeSocket bind(InetSocketAddress address) throws Libc.CallFailed {
+  NativeSocket bind(InetSocketAddress address) throws CallFailed {
     return orClose(
-        Libc.bind(descriptor, MessageBuffer.encode(address), MessageBuffer.ADDRESS_BYTES));
+        Libc.BIND.call(descriptor, MessageBuffer.encode(address), MessageBuffer.ADDRESS_BYTES));
   }
 
   /** Closes the socket on failure. A TCP socket becomes writable when the attempt has ended. */
-  NativeSocket connect(InetSocketAddress address) throws Libc.CallFailed {
+  NativeSocket connect(InetSocketAddress address) throws CallFailed {
     return orClose(
-        Libc.connect(descriptor, MessageBuffer.encode(address), MessageBuffer.ADDRESS_BYTES));
+        Libc.CONNECT.call(descriptor, MessageBuffer.encode(address), MessageBuffer.ADDRESS_BYTES));
   }
 
   /** Listens with the longest backlog that the system allows. Closes the socket on failure. */
-  NativeSocket listen() throws Libc.CallFailed {
-    return orClose(Libc.listen(descriptor, Integer.MAX_VALUE));
+  NativeSocket listen() throws CallFailed {
+    return orClose(Libc.LISTEN.call(descriptor, Integer.MAX_VALUE));
   }
 
-  private NativeSocket orClose(int returned) throws Libc.CallFailed {
-    int result = Libc.result(returned);
-    if (result < 0 && result != -Libc.EINPROGRESS) {
+  private NativeSocket orClose(long result) throws CallFailed {
+    if (result < 0 && result != -Errno.EINPROGRESS) {
       close();
-      throw new Libc.CallFailed(-result);
+      throw new CallFailed((int) -result);
     }
     return this;
   }
@@ -144,19 +148,20 @@ final class NativeSocket {
   /** Empty if no connection waits. The new socket has the options of this one. */
   Optional<Accepted> accept() throws IOException {
     byte[] peer = new byte[MessageBuffer.ADDRESS_BYTES];
-    int accepted =
-        Libc.accept4(descriptor, peer, new int[] {peer.length}, Libc.NONBLOCK | Libc.CLOEXEC);
-    return Libc.result(accepted) == -Libc.EAGAIN
+    long accepted =
+        Libc.ACCEPT4.call(
+            descriptor, peer, new int[] {peer.length}, Libc.O_NONBLOCK | Libc.O_CLOEXEC);
+    return accepted == -Errno.EAGAIN
         ? Optional.empty()
         : Optional.of(
             new Accepted(
-                new NativeSocket(poller, Libc.check(accepted)), MessageBuffer.decode(peer)));
+                new NativeSocket(poller, CallFailed.check(accepted)), MessageBuffer.decode(peer)));
   }
 
   /** Returns and clears the pending errno; 0 if there is none. */
   int takeError() {
     int[] errno = {0};
-    Libc.getsockopt(
+    Libc.GETSOCKOPT.call(
         descriptor,
         Option.SO_ERROR.level,
         Option.SO_ERROR.number,
@@ -167,36 +172,36 @@ final class NativeSocket {
 
   /** Copies received bytes to the poller's buffer, and leaves them in the socket. */
   int peek() {
-    return Libc.result(
-        Libc.recv(descriptor, poller.buffer.data, MessageBuffer.DATA_BYTES, MSG_PEEK));
+    return (int)
+        Libc.RECV.call(descriptor, poller.buffer.dataAddress, MessageBuffer.DATA_BYTES, MSG_PEEK);
   }
 
   /** Sends the first bytes of the poller's buffer. */
   int sendPeeked(int count) {
-    return Libc.result(Libc.send(descriptor, poller.buffer.data, count, MSG_NOSIGNAL));
+    return (int) Libc.SEND.call(descriptor, poller.buffer.dataAddress, count, MSG_NOSIGNAL);
   }
 
   void discard(int count) {
-    Libc.recv(descriptor, poller.buffer.data, count, MSG_TRUNC);
+    Libc.RECV.call(descriptor, poller.buffer.dataAddress, count, MSG_TRUNC);
   }
 
   int unacknowledgedBytes() {
     int[] bytes = {0};
-    Libc.ioctl(descriptor, SIOCOUTQ, bytes);
+    Libc.IOCTL.call(descriptor, SIOCOUTQ, bytes);
     return bytes[0];
   }
 
   void shutdownOutput() {
-    Libc.shutdown(descriptor, SHUT_WR);
+    Libc.SHUTDOWN.call(descriptor, SHUT_WR);
   }
 
   /** Empty if no message waits. */
-  Optional<MessageBuffer.Message> receive() throws Libc.CallFailed {
+  Optional<MessageBuffer.Message> receive() throws CallFailed {
     return poller.buffer.receive(descriptor);
   }
 
   int send(byte[] message) {
-    return Libc.result(Libc.write(descriptor, message, message.length));
+    return (int) Libc.WRITE.call(descriptor, message, message.length);
   }
 
   /** Drops the message if the socket has no room, as a router would. */
@@ -207,7 +212,7 @@ final class NativeSocket {
   void close() {
     if (isOpen()) {
       poller.remove(descriptor, key);
-      Libc.close(descriptor);
+      Libc.CLOSE.call(descriptor);
       descriptor = -1;
     }
   }

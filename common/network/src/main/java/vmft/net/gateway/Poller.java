@@ -1,7 +1,5 @@
 package vmft.net.gateway;
 
-import com.sun.jna.Memory;
-import com.sun.jna.Platform;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -12,6 +10,8 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 
 /**
  * Watches the sockets and timers of one gateway, and owns those sockets. One thread at a time uses
@@ -34,7 +34,7 @@ final class Poller implements AutoCloseable {
   private static final int MAX_EVENTS = 64;
 
   /** {@code struct epoll_event} is packed on x86-64. */
-  private static final int KEY_OFFSET = Platform.isIntel() ? 4 : 8;
+  private static final int KEY_OFFSET = Native.IS_X86_64 ? 4 : 8;
 
   private static final int EVENT_BYTES = KEY_OFFSET + Long.BYTES;
   private static final byte[] ONE = {1, 0, 0, 0, 0, 0, 0, 0};
@@ -50,8 +50,8 @@ final class Poller implements AutoCloseable {
   private final int door;
 
   private final int alarm;
-  private final Memory doorEvent = new Memory(EVENT_BYTES);
-  private final Memory events = new Memory((long) MAX_EVENTS * EVENT_BYTES);
+  private final ByteBuffer doorEvent = Native.allocate(EVENT_BYTES);
+  private final ByteBuffer events = Native.allocate(MAX_EVENTS * EVENT_BYTES);
 
   /**
    * The sockets, by a key that is never reused. Descriptors are reused, so an old event could reach
@@ -67,12 +67,12 @@ final class Poller implements AutoCloseable {
   private record Timer(long dueMillis, Runnable action) {}
 
   Poller() throws IOException {
-    epoll = Libc.check(Libc.epoll_create1(Libc.CLOEXEC));
-    door = Libc.epoll_create1(Libc.CLOEXEC);
+    epoll = CallFailed.check(Libc.EPOLL_CREATE1.call(Libc.O_CLOEXEC));
+    door = (int) Libc.EPOLL_CREATE1.call(Libc.O_CLOEXEC);
     try {
-      Libc.check(door);
-      Libc.check(control(door, ADD, epoll, 0, READABLE));
-      alarm = Libc.check(Libc.eventfd(0, Libc.CLOEXEC | Libc.NONBLOCK));
+      CallFailed.check(door);
+      CallFailed.check(control(door, ADD, epoll, 0, READABLE));
+      alarm = CallFailed.check(Libc.EVENTFD.call(0, Libc.O_CLOEXEC | Libc.O_NONBLOCK));
       new NativeSocket(this, alarm).watch(READABLE | ON_CHANGE, ready -> {});
     } catch (IOException e) {
       close();
@@ -86,7 +86,7 @@ final class Poller implements AutoCloseable {
 
   /** Returns the socket's key. */
   long add(NativeSocket socket, int descriptor) throws IOException {
-    Libc.check(control(epoll, ADD, descriptor, ++lastKey, ON_CHANGE));
+    CallFailed.check(control(epoll, ADD, descriptor, ++lastKey, ON_CHANGE));
     sockets.put(lastKey, socket);
     return lastKey;
   }
@@ -101,9 +101,9 @@ final class Poller implements AutoCloseable {
     sockets.remove(key);
   }
 
-  private static int control(int set, int operation, int descriptor, long key, int wanted) {
+  private static long control(int set, int operation, int descriptor, long key, int wanted) {
     ByteBuffer event = ByteBuffer.allocate(EVENT_BYTES).order(ByteOrder.nativeOrder());
-    return Libc.epoll_ctl(
+    return Libc.EPOLL_CTL.call(
         set, operation, descriptor, event.putInt(wanted).putLong(KEY_OFFSET, key).array());
   }
 
@@ -119,7 +119,7 @@ final class Poller implements AutoCloseable {
   /** Waits until a socket is ready, or until that time. */
   void await(long dueMillis) {
     long patience = Math.min(Integer.MAX_VALUE, Math.max(0, dueMillis - nowMillis()));
-    Libc.epoll_wait(door, doorEvent, 1, (int) patience);
+    Libc.EPOLL_WAIT.call(door, doorEvent, 1, (int) patience);
   }
 
   /**
@@ -131,8 +131,8 @@ final class Poller implements AutoCloseable {
 
   /** Handles the sockets that are ready and the timers that are due. */
   void poll() {
-    int ready = Libc.epoll_wait(epoll, events, MAX_EVENTS, 0);
-    for (long at = 0; at < (long) ready * EVENT_BYTES; at += EVENT_BYTES) {
+    long ready = Libc.EPOLL_WAIT.call(epoll, events, MAX_EVENTS, 0);
+    for (int at = 0; at < ready * EVENT_BYTES; at += EVENT_BYTES) {
       NativeSocket socket = sockets.get(events.getLong(at + KEY_OFFSET));
       if (socket != null) {
         socket.onReady(events.getInt(at));
@@ -147,7 +147,7 @@ final class Poller implements AutoCloseable {
   /** Ends {@link #await}, unless {@link #poll} comes first. Thread-safe. */
   synchronized void wakeUp() {
     if (!closed) {
-      Libc.write(alarm, ONE, ONE.length);
+      Libc.WRITE.call(alarm, ONE, ONE.length);
     }
   }
 
@@ -156,7 +156,7 @@ final class Poller implements AutoCloseable {
   public synchronized void close() {
     closed = true;
     List.copyOf(sockets.values()).forEach(NativeSocket::close);
-    Libc.close(epoll);
-    Libc.close(door);
+    Libc.CLOSE.call(epoll);
+    Libc.CLOSE.call(door);
   }
 }

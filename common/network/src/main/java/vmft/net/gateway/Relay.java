@@ -1,5 +1,6 @@
 package vmft.net.gateway;
 
+import vmft.linux.Errno;
 import vmft.net.gateway.NativeSocket.Option;
 
 /**
@@ -98,19 +99,19 @@ final class Relay {
     from.blocked = false;
     while (!from.drained && to.errno == 0) {
       int available = from.socket.peek();
-      if (available == -Libc.EAGAIN) {
+      if (available == -Errno.EAGAIN) {
         return;
       }
       if (available <= 0) {
         from.drained = true;
         from.fail(-available);
-        if (from.errno == 0 || from.errno == Libc.EPIPE) { // EPIPE: the reset has followed a FIN
+        if (from.errno == 0 || from.errno == Errno.EPIPE) { // EPIPE: the reset has followed a FIN
           to.socket.shutdownOutput();
         }
         return;
       }
       int taken = to.socket.sendPeeked(available);
-      if (taken == -Libc.EAGAIN) {
+      if (taken == -Errno.EAGAIN) {
         from.blocked = true;
         return;
       }

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import vmft.linux.Errno;
 import vmft.net.Flow;
 import vmft.net.GatewayPort;
 import vmft.net.LateAcks;
@@ -102,8 +103,7 @@ final class TcpForwarder {
         ready -> {
           try {
             listener.accept().ifPresent(handler);
-          } catch (
-              Libc.CallFailed e) { // the connection may still wait, and must not make this spin
+          } catch (CallFailed e) { // the connection may still wait, and must not make this spin
             failures.accept(e);
             listener.watch(Poller.ON_CHANGE, ignored -> {});
             poller.after(CHECK_MILLIS, () -> acceptAt(listener, handler));
@@ -214,7 +214,8 @@ final class TcpForwarder {
         return;
       }
       long patience = machineStopped ? STOPPED_MILLIS : HANDSHAKE_MILLIS;
-      if (guest.isAbsent() || Poller.nowMillis() - startMillis > patience) {
+      boolean isAbsent = guest.isAbsent() && !site.isEveryHost(); // hosts boot their machines
+      if (isAbsent || Poller.nowMillis() - startMillis > patience) {
         close();
       } else {
         poller.after(CHECK_MILLIS, this::superviseHandshake);
@@ -286,8 +287,8 @@ final class TcpForwarder {
                 .socketOfPeer(flow)
                 .connect(Addresses.socketAddress(GatewayPort.GUEST, flow.guestPort()));
         return true;
-      } catch (Libc.CallFailed e) {
-        if (e.errno != Libc.EADDRINUSE && e.errno != Libc.EADDRNOTAVAIL) {
+      } catch (CallFailed e) {
+        if (e.errno != Errno.EADDRINUSE && e.errno != Errno.EADDRNOTAVAIL) {
           throw e;
         }
         return false;
@@ -328,10 +329,10 @@ final class TcpForwarder {
     void start() {
       register();
       if (loopback.refuses(flow)) {
-        refuse(Libc.ECONNREFUSED);
+        refuse(Errno.ECONNREFUSED);
         return;
       }
-      tryNextServer(Libc.EHOSTUNREACH);
+      tryNextServer(Errno.EHOSTUNREACH);
       superviseHandshake();
     }
 
@@ -351,17 +352,17 @@ final class TcpForwarder {
         if (servers.hasNext()) {
           poller.after(NameServers.PATIENCE_MILLIS, () -> giveUp(attempt));
         }
-      } catch (Libc.CallFailed e) {
+      } catch (CallFailed e) {
         tryNextServer(e.errno);
       } catch (IOException e) {
         failures.accept(e);
-        refuse(Libc.EHOSTUNREACH);
+        refuse(Errno.EHOSTUNREACH);
       }
     }
 
     private void giveUp(NativeSocket attempt) {
       if (attempt.isOpen() && standIn == null && !relayed) {
-        tryNextServer(Libc.EHOSTUNREACH);
+        tryNextServer(Errno.EHOSTUNREACH);
       }
     }
 
@@ -379,12 +380,12 @@ final class TcpForwarder {
         namespace.send(syn.bytes());
       } catch (IOException e) {
         failures.accept(e);
-        refuse(Libc.EHOSTUNREACH);
+        refuse(Errno.EHOSTUNREACH);
       }
     }
 
     private void refuse(int errno) {
-      if (errno == Libc.ECONNREFUSED) {
+      if (errno == Errno.ECONNREFUSED) {
         guest.send(syn.answer(TcpSegment.RST | Segment.ACK, 0, syn.end(), 0, new byte[0]));
       } else {
         guest.sendUnreachable(flow, syn.sequence(), /* refused= */ false);

@@ -1,6 +1,5 @@
 package vmft.net.tap;
 
-import com.sun.jna.LastErrorException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
 import vmft.core.Term;
+import vmft.linux.Errno;
 import vmft.net.address.AddressWatch;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Lan;
@@ -65,7 +65,7 @@ public final class AddressPort implements HostPort, AutoCloseable {
     try {
       var unused = neighbours.listenAt(card); // the first announcement needs the host's load
       plugInto(card);
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       neighbours.close();
       throw e;
     }
@@ -89,7 +89,7 @@ public final class AddressPort implements HostPort, AutoCloseable {
       port.threads.add(Daemon.start("address-tick", port::tickAndTeach));
       port.firewalls.forEach(it -> port.threads.add(Daemon.start("address-ping", it)));
       return port;
-    } catch (IllegalArgumentException | LastErrorException e) {
+    } catch (IllegalArgumentException | Errno e) {
       throw new IOException("--address: " + e.getMessage(), e);
     }
   }
@@ -189,7 +189,7 @@ public final class AddressPort implements HostPort, AutoCloseable {
         if (address != null) {
           HostNetwork.learn(address, sockets.card());
         }
-      } catch (LastErrorException e) {
+      } catch (Errno e) {
         // The card is down. The host asks again when it is up.
       } catch (InterruptedException e) {
         return;
@@ -245,7 +245,7 @@ public final class AddressPort implements HostPort, AutoCloseable {
       }
       shared.onHost(host, now());
       return neighbours.check(card, shared.client()).obstacle();
-    } catch (IllegalArgumentException | LastErrorException e) {
+    } catch (IllegalArgumentException | Errno e) {
       return Optional.of("the host has no interface in the network of " + addresses.get(0));
     }
   }

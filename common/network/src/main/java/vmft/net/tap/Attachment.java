@@ -1,7 +1,7 @@
 package vmft.net.tap;
 
-import com.sun.jna.LastErrorException;
 import java.util.List;
+import vmft.linux.Errno;
 import vmft.net.address.IpAddress;
 
 /** How this host is connected to the network of a machine's clients. */
@@ -24,7 +24,7 @@ public enum Attachment {
         return NO_CARRIER;
       }
       return runsElsewhere && GreetingListener.isCutOff(card) ? CUT_OFF : PRESENT;
-    } catch (IllegalArgumentException | LastErrorException e) {
+    } catch (IllegalArgumentException | Errno e) {
       return MISSING;
     }
   }

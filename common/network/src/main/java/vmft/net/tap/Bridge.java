@@ -1,15 +1,15 @@
 package vmft.net.tap;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Memory;
-import com.sun.jna.Pointer;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import vmft.linux.Errno;
+import vmft.linux.Native;
 import vmft.packet.MacAddress;
 
-/** A bridge of this host. Methods throw {@link LastErrorException} like {@link NetworkDevice}. */
+/** A bridge of this host. Methods throw {@link Errno} like {@link NetworkDevice}. */
 record Bridge(NetworkDevice device) {
   private static final int MAX_PORTS = 1024;
 
@@ -41,17 +41,14 @@ record Bridge(NetworkDevice device) {
 
   List<Port> ports() {
     List<Port> ports = new ArrayList<>();
-    try (Memory indices = new Memory((long) MAX_PORTS * Integer.BYTES);
-        Memory info = new Memory(PORT_INFO_BYTES)) {
-      indices.clear();
-      ask(BRCTL_GET_PORT_LIST, indices, MAX_PORTS);
-      for (int number = 1; number < MAX_PORTS; number++) {
-        int index = indices.getInt((long) number * Integer.BYTES);
-        if (index != 0) {
-          ask(BRCTL_GET_PORT_INFO, info, number);
-          ports.add(
-              new Port(NetworkDevice.withIndex(index), info.getByte(STATE_OFFSET) == FORWARDING));
-        }
+    ByteBuffer indices = Native.allocate(MAX_PORTS * Integer.BYTES);
+    ByteBuffer info = Native.allocate(PORT_INFO_BYTES);
+    ask(BRCTL_GET_PORT_LIST, indices, MAX_PORTS);
+    for (int number = 1; number < MAX_PORTS; number++) {
+      int index = indices.getInt(number * Integer.BYTES);
+      if (index != 0) {
+        ask(BRCTL_GET_PORT_INFO, info, number);
+        ports.add(new Port(NetworkDevice.withIndex(index), info.get(STATE_OFFSET) == FORWARDING));
       }
     }
     return ports;
@@ -69,14 +66,10 @@ record Bridge(NetworkDevice device) {
     return inner.isEmpty() ? Set.of() : HostNetwork.devicesAt(inner);
   }
 
-  private void ask(long question, Pointer answer, long argument) {
-    try (Memory arguments = new Memory(4L * Long.BYTES)) {
-      arguments.clear();
-      arguments.setLong(0, question);
-      arguments.setPointer(Long.BYTES, answer);
-      arguments.setLong(2L * Long.BYTES, argument);
-      NetworkDevice.ask(Linux.SIOCDEVPRIVATE, NetworkDevice.request(name(), arguments));
-    }
+  private void ask(long question, ByteBuffer answer, long argument) {
+    ByteBuffer arguments = Native.allocate(4 * Long.BYTES);
+    arguments.putLong(question).putLong(Native.addressOf(answer)).putLong(argument);
+    device.askWith(Linux.SIOCDEVPRIVATE, arguments);
   }
 
   /**

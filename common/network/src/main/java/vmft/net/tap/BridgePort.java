@@ -1,6 +1,5 @@
 package vmft.net.tap;
 
-import com.sun.jna.LastErrorException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -9,6 +8,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
+import vmft.linux.Errno;
 import vmft.net.address.Lan;
 import vmft.net.address.SharedCard;
 import vmft.packet.CableFault;
@@ -62,7 +62,7 @@ public final class BridgePort implements HostPort, AutoCloseable {
           frames, reason -> LOG.warn("The machine's port at bridge {} is gone: {}.", name, reason));
       port.watch.start();
       return port;
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       if (tap != null) {
         tap.close();
       }
@@ -79,11 +79,11 @@ public final class BridgePort implements HostPort, AutoCloseable {
       try {
         bridge.add(tap.device());
         return tap;
-      } catch (LastErrorException e) {
+      } catch (Errno e) {
         tap.close();
         throw e;
       }
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       return bridge.ports().stream()
           .map(Bridge.Port::device)
           .filter(port -> port.driver().equals("tun"))
@@ -96,7 +96,7 @@ public final class BridgePort implements HostPort, AutoCloseable {
   private static Optional<TapDevice> openIfFree(NetworkDevice port) {
     try {
       return Optional.of(TapDevice.open(port.name()));
-    } catch (LastErrorException e) { // it belongs to another user or machine
+    } catch (Errno e) { // it belongs to another user or machine
       return Optional.empty();
     }
   }
@@ -173,7 +173,7 @@ public final class BridgePort implements HostPort, AutoCloseable {
               .obstacle()
               .flatMap(reason -> faultOf(Kind.NETWORK_SILENT, reason))
           : faultOf(Kind.NO_UPLINK, "no cable is connected");
-    } catch (LastErrorException e) { // an interface was removed meanwhile
+    } catch (Errno e) { // an interface was removed meanwhile
       return faultOf(Kind.NO_BRIDGE, e.getMessage());
     }
   }
@@ -187,7 +187,7 @@ public final class BridgePort implements HostPort, AutoCloseable {
       LOG.warn(
           "The machine's port {} was missing from bridge {}; put it back.", port, bridge.name());
       return notForwarding(); // until the next check
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       return faultOf(
           Kind.PORT_BLOCKED,
           "the machine's port is missing (%s); as root, run: ip link set %s master %s up"

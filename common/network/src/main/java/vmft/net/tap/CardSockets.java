@@ -1,13 +1,14 @@
 package vmft.net.tap;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Memory;
-import com.sun.jna.Pointer;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 import vmft.net.address.CardFilter;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Offloads;
@@ -33,6 +34,9 @@ final class CardSockets implements AutoCloseable {
   private static final int IPPROTO_RAW = 255;
   private static final short ETH_P_ALL = 3;
 
+  /** The size of {@code struct sock_fprog}. */
+  private static final int PROGRAM_BYTES = 16;
+
   /** What a TCP connection has under way; the output rule releases that in one burst. */
   private static final int BUFFER_BYTES = 6 << 20;
 
@@ -47,7 +51,7 @@ final class CardSockets implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @throws LastErrorException if the card is gone, or a right is missing
+   * @throws Errno if the card is gone, or a right is missing
    */
   CardSockets(NetworkDevice card, List<IpAddress> addresses) {
     this.card = card;
@@ -58,31 +62,31 @@ final class CardSockets implements AutoCloseable {
       addresses.forEach(this::openTowardsHost);
       set(packets, SOL_PACKET, PACKET_VNET_HDR, number(1));
       listen(packets, index, CardFilter.of(mac, addresses));
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       close();
       throw e;
     }
     try {
       closers.add(IngressDrop.install(card, addresses)::close);
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       LOG.warn(
           "This kernel lacks the nftables of Linux 5.12 (error {}). Turn off forwarding on {}, or the machine gets packets twice.",
-          e.getErrorCode(),
+          e.number(),
           card.name());
     }
   }
 
   private int open(int family, int protocol) {
     int socket =
-        Linux.socket(family, Linux.SOCK_RAW | Linux.O_NONBLOCK | Linux.O_CLOEXEC, protocol);
-    closers.add(() -> Linux.close(socket));
+        Libc.SOCKET.require(family, Libc.SOCK_RAW | Libc.O_NONBLOCK | Libc.O_CLOEXEC, protocol);
+    closers.add(() -> Libc.CLOSE.require(socket));
     enlarge(socket, SO_SNDBUFFORCE, SO_SNDBUF);
     return socket;
   }
 
   private void openTowardsHost(IpAddress address) {
     if (address.isIpv6()) {
-      ipv6 = open(Linux.AF_INET6, IPPROTO_RAW);
+      ipv6 = open(Libc.AF_INET6, IPPROTO_RAW);
       // Cards and switches pass a group's frames only to its members.
       set(
           ipv6,
@@ -90,20 +94,18 @@ final class CardSockets implements AutoCloseable {
           IPV6_JOIN_GROUP,
           Netlink.join(address.solicitedNode().toBytes(), number(index)));
     } else {
-      ipv4 = open(Linux.AF_INET, IPPROTO_RAW);
+      ipv4 = open(Libc.AF_INET, IPPROTO_RAW);
     }
   }
 
   /** Lets a packet socket receive the frames that pass a {@link CardFilter}, in both directions. */
   static void listen(int packets, int index, byte[] filter) {
-    try (Memory instructions = new Memory(filter.length)) {
-      instructions.write(0, filter, 0, filter.length);
-      byte[] program = new byte[16]; // struct sock_fprog
-      Linux.struct(program)
-          .putShort((short) (filter.length / CardFilter.INSTRUCTION_BYTES))
-          .putLong(8, Pointer.nativeValue(instructions));
-      set(packets, SOL_SOCKET, SO_ATTACH_FILTER, program);
-    }
+    ByteBuffer program = Native.allocate(PROGRAM_BYTES + filter.length);
+    program
+        .putShort(0, (short) (filter.length / CardFilter.INSTRUCTION_BYTES))
+        .putLong(8, Native.addressOf(program) + PROGRAM_BYTES)
+        .put(PROGRAM_BYTES, filter);
+    Libc.SETSOCKOPT.require(packets, SOL_SOCKET, SO_ATTACH_FILTER, program, PROGRAM_BYTES);
     enlarge(packets, SO_RCVBUFFORCE, SO_RCVBUF);
     Linux.bindToCard(packets, index, ETH_P_ALL);
   }
@@ -111,18 +113,18 @@ final class CardSockets implements AutoCloseable {
   private static void enlarge(int socket, int forced, int limited) {
     try {
       set(socket, SOL_SOCKET, forced, number(BUFFER_BYTES));
-    } catch (LastErrorException e) { // in a user namespace
+    } catch (Errno e) { // in a user namespace
       set(socket, SOL_SOCKET, limited, number(BUFFER_BYTES));
     }
   }
 
   private static void set(int socket, int level, int option, byte[] value) {
-    Linux.setsockopt(socket, level, option, value, value.length);
+    Libc.SETSOCKOPT.require(socket, level, option, value, value.length);
   }
 
   private static byte[] number(int value) {
     byte[] bytes = new byte[Integer.BYTES];
-    Linux.struct(bytes).putInt(value);
+    Native.struct(bytes).putInt(value);
     return bytes;
   }
 
@@ -154,7 +156,7 @@ final class CardSockets implements AutoCloseable {
   boolean isStale() {
     try {
       return card.index() != index || !card.macAddress().equals(mac);
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       return true;
     }
   }
@@ -164,24 +166,24 @@ final class CardSockets implements AutoCloseable {
     byte[] sent = new byte[Offloads.HEADER_BYTES + frame.length];
     System.arraycopy(frame, 0, sent, Offloads.HEADER_BYTES, frame.length);
     try {
-      return !closed && Linux.write(packets, sent, sent.length) > 0;
-    } catch (LastErrorException e) {
+      return !closed && Libc.WRITE.require(packets, sent, sent.length) > 0;
+    } catch (Errno e) {
       return false;
     }
   }
 
   synchronized boolean toHost(IpAddress destination, byte[] packet) {
     byte[] to = new byte[28]; // struct sockaddr_in6, or sockaddr_in with padding
-    Linux.struct(to)
+    Native.struct(to)
         .putShort((short) Linux.familyOf(destination))
         .put(destination.isIpv6() ? 8 : 4, destination.toBytes())
         .putInt(24, index);
     try {
       return !closed
-          && Linux.sendto(
+          && Libc.SENDTO.require(
                   destination.isIpv6() ? ipv6 : ipv4, packet, packet.length, 0, to, to.length)
               > 0;
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       return false;
     }
   }

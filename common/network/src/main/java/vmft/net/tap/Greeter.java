@@ -1,10 +1,11 @@
 package vmft.net.tap;
 
-import com.sun.jna.LastErrorException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Neighbours;
 
@@ -43,7 +44,7 @@ public final class Greeter {
               .filter(it -> used.add(it.address()))
               .ifPresent(it -> send(card, Neighbours.greeting(card.macAddress(), it.address())));
         }
-      } catch (IllegalArgumentException | LastErrorException e) {
+      } catch (IllegalArgumentException | Errno e) {
         // This host is outside that network, or lacks CAP_NET_RAW. It is then no witness.
       }
     }
@@ -53,9 +54,9 @@ public final class Greeter {
     int socket = Linux.packetSocket();
     try {
       Linux.bindToCard(socket, card.index(), /* etherType= */ (short) 0);
-      Linux.write(socket, frame, frame.length);
+      Libc.WRITE.require(socket, frame, frame.length);
     } finally {
-      Linux.close(socket);
+      Libc.CLOSE.require(socket);
     }
   }
 }

@@ -1,8 +1,9 @@
 package vmft.net.tap;
 
-import com.sun.jna.LastErrorException;
 import java.util.HashMap;
 import java.util.Map;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
 import vmft.net.address.CardFilter;
 import vmft.net.address.Hearing;
 import vmft.packet.MacAddress;
@@ -27,8 +28,8 @@ final class GreetingListener {
     socket = Linux.packetSocket();
     try {
       CardSockets.listen(socket, index, CardFilter.ofNeighbourMessages(card.macAddress()));
-    } catch (LastErrorException e) {
-      Linux.close(socket);
+    } catch (Errno e) {
+      Libc.CLOSE.require(socket);
       throw e;
     }
   }
@@ -38,11 +39,11 @@ final class GreetingListener {
     try {
       GreetingListener known = ALL.get(card.name());
       if (known != null && known.index != card.index()) { // the card was created anew
-        Linux.close(ALL.remove(card.name()).socket);
+        Libc.CLOSE.require(ALL.remove(card.name()).socket);
       }
       return ALL.computeIfAbsent(card.name(), it -> new GreetingListener(card))
           .look(card.macAddress());
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       return false;
     }
   }
@@ -51,10 +52,10 @@ final class GreetingListener {
     try {
       for (int i = 0; i < MAX_FRAMES; i++) {
         byte[] frame = new byte[FRAME_BYTES];
-        Linux.read(socket, frame, frame.length);
+        Libc.READ.require(socket, frame, frame.length);
         hearing.onFrame(frame, own, AddressPort.now());
       }
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       // No frame waits, or the card was down.
     }
     return hearing.isCutOff(AddressPort.now());

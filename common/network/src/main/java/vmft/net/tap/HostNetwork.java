@@ -2,7 +2,6 @@ package vmft.net.tap;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import com.sun.jna.LastErrorException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +11,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 import vmft.net.address.HostRoutes;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Lan;
@@ -126,7 +128,7 @@ public final class HostNetwork {
   /** Makes an ordinary entry in the neighbour table. It expires, and announcements replace it. */
   static void learn(IpAddress address, NetworkDevice card) {
     byte[] entry = new byte[NEIGHBOUR_BYTES];
-    Linux.struct(entry)
+    Native.struct(entry)
         .put((byte) Linux.familyOf(address))
         .putInt(4, card.index())
         .putShort(8, REACHABLE);
@@ -158,7 +160,7 @@ public final class HostNetwork {
   private static Stream<Subnet> allSubnetsOf(NetworkDevice card) {
     int index = card.index();
     return dump(GET_ADDRESSES, ADDRESS_BYTES)
-        .filter(it -> Linux.struct(it).getInt(4) == index)
+        .filter(it -> Native.struct(it).getInt(4) == index)
         .flatMap(entry ->
             ip(entry, ADDRESS_BYTES, LOCAL_ADDRESS)
                 .or(() -> ip(entry, ADDRESS_BYTES, ADDRESS))
@@ -171,7 +173,7 @@ public final class HostNetwork {
     int index = card.index();
     MacAddress own = card.macAddress();
     return dump(GET_NEIGHBOURS, NEIGHBOUR_BYTES)
-        .filter(it -> Linux.struct(it).getInt(4) == index)
+        .filter(it -> Native.struct(it).getInt(4) == index)
         .filter(it -> macIn(it).filter(mac -> !mac.equals(own) && !mac.isMulticast()).isPresent())
         .flatMap(it -> ip(it, NEIGHBOUR_BYTES, ADDRESS).stream())
         .toList();
@@ -183,7 +185,7 @@ public final class HostNetwork {
     header[0] = Linux.AF_BRIDGE;
     try (Netlink kernel = new Netlink(Netlink.ROUTE)) {
       return kernel.ask(Netlink.message(GET_NEIGHBOURS, Netlink.DUMP, header)).stream()
-          .filter(it -> ports.contains(Linux.struct(it).getInt(4)))
+          .filter(it -> ports.contains(Native.struct(it).getInt(4)))
           .flatMap(it -> macIn(it).stream())
           .collect(Collectors.toSet());
     }
@@ -199,27 +201,27 @@ public final class HostNetwork {
 
   private static Optional<HostRoutes.Route> route(byte[] entry) {
     IpAddress network =
-        ip(entry, ROUTE_BYTES, ADDRESS).orElse(IpAddress.any(entry[0] == Linux.AF_INET6));
+        ip(entry, ROUTE_BYTES, ADDRESS).orElse(IpAddress.any(entry[0] == Libc.AF_INET6));
     Subnet to = new Subnet(network, entry[1] & 0xff);
     try {
       return Netlink.find(entry, ROUTE_BYTES, DEVICE)
-          .map(it -> NetworkDevice.withIndex(Linux.struct(it).getInt()))
+          .map(it -> NetworkDevice.withIndex(Native.struct(it).getInt()))
           .filter(NetworkDevice::isEthernet)
           .map(it -> new HostRoutes.Route(to, ip(entry, ROUTE_BYTES, ROUTER), it.name(), it.mtu()));
-    } catch (LastErrorException e) { // the interface was removed meanwhile
+    } catch (Errno e) { // the interface was removed meanwhile
       return Optional.empty();
     }
   }
 
   private static Optional<IpAddress> ip(byte[] entry, int offset, int attribute) {
     return Netlink.find(entry, offset, attribute)
-        .map(it -> IpAddress.at(it, 0, entry[0] == Linux.AF_INET6));
+        .map(it -> IpAddress.at(it, 0, entry[0] == Libc.AF_INET6));
   }
 
   private static Stream<byte[]> dump(int table, int headerBytes) {
     try (Netlink kernel = new Netlink(Netlink.ROUTE)) {
       return kernel.ask(Netlink.message(table, Netlink.DUMP, new byte[headerBytes])).stream()
-          .filter(it -> it[0] == Linux.AF_INET || it[0] == Linux.AF_INET6);
+          .filter(it -> it[0] == Libc.AF_INET || it[0] == Libc.AF_INET6);
     }
   }
 }

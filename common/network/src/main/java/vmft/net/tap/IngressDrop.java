@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static vmft.net.tap.Netlink.attribute;
 import static vmft.net.tap.Netlink.nested;
 
-import com.sun.jna.LastErrorException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import vmft.linux.Errno;
 import vmft.net.address.IpAddress;
 
 /**
@@ -45,7 +45,7 @@ final class IngressDrop {
 
   /**
    * @return the owner of the table. The kernel removes the table when this socket closes
-   * @throws LastErrorException without nftables, or before Linux 5.12
+   * @throws Errno without nftables, or before Linux 5.12
    */
   static Netlink install(NetworkDevice card, List<IpAddress> addresses) {
     byte[] table = text(1, "vmft-%08x".formatted(ThreadLocalRandom.current().nextInt()));
@@ -58,7 +58,7 @@ final class IngressDrop {
         create(owner, NEW_RULE, table, text(2, CHAIN), dropping(address));
       }
       return owner;
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       owner.close();
       throw e;
     }

@@ -1,9 +1,10 @@
 package vmft.net.tap;
 
-import com.sun.jna.LastErrorException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
 import vmft.net.address.CardFilter;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Lan;
@@ -75,7 +76,7 @@ final class NeighbourCheck implements AutoCloseable {
    * Call it every {@link SharedCard#TICK_MILLIS}.
    *
    * @param client the sender of the machine's last packet
-   * @throws LastErrorException if the card is gone
+   * @throws Errno if the card is gone
    */
   Finding check(NetworkDevice card, Optional<IpAddress> client) throws InterruptedException {
     if (!listenAt(card)) {
@@ -110,7 +111,7 @@ final class NeighbourCheck implements AutoCloseable {
       try {
         socket = Linux.packetSocket();
         CardSockets.listen(socket, index, CardFilter.ofNeighbourMessages(mac));
-      } catch (LastErrorException e) {
+      } catch (Errno e) {
         closeSocket();
       }
     }
@@ -122,8 +123,8 @@ final class NeighbourCheck implements AutoCloseable {
     ofKernel.forEach(neighbours::suggest);
     for (byte[] frame : neighbours.onTick(client, AddressPort.now())) {
       try {
-        Linux.write(socket, frame, frame.length);
-      } catch (LastErrorException e) {
+        Libc.WRITE.require(socket, frame, frame.length);
+      } catch (Errno e) {
         // The card is down, or its queue is full. No answer comes.
       }
     }
@@ -147,17 +148,17 @@ final class NeighbourCheck implements AutoCloseable {
     try {
       for (int i = 0; i < MAX_FRAMES && socket != CLOSED; i++) {
         byte[] frame = new byte[FRAME_BYTES];
-        Linux.read(socket, frame, frame.length);
+        Libc.READ.require(socket, frame, frame.length);
         neighbours.onFrame(frame, AddressPort.now());
       }
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       // No frame waits, or the card was down.
     }
   }
 
   private void closeSocket() {
     if (socket != CLOSED) {
-      Linux.close(socket);
+      Libc.CLOSE.require(socket);
       socket = CLOSED;
     }
   }

@@ -1,14 +1,16 @@
 package vmft.net.tap;
 
-import com.sun.jna.LastErrorException;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 
-/** A netlink socket. Methods throw {@link LastErrorException} if the kernel refuses. */
+/** A netlink socket. Methods throw {@link Errno} if the kernel refuses. */
 final class Netlink implements AutoCloseable {
   static final int ROUTE = 0;
   static final int NETFILTER = 12;
@@ -31,7 +33,7 @@ final class Netlink implements AutoCloseable {
   private final int socket;
 
   Netlink(int protocol) {
-    socket = Linux.socket(Linux.AF_NETLINK, Linux.SOCK_RAW | Linux.O_CLOEXEC, protocol);
+    socket = Libc.SOCKET.require(Linux.AF_NETLINK, Libc.SOCK_RAW | Libc.O_CLOEXEC, protocol);
   }
 
   /**
@@ -41,16 +43,16 @@ final class Netlink implements AutoCloseable {
    */
   List<byte[]> ask(byte[]... messages) {
     byte[] request = join(messages);
-    Linux.write(socket, request, request.length);
+    Libc.WRITE.require(socket, request, request.length);
     List<byte[]> answers = new ArrayList<>();
     byte[] datagram = new byte[DATAGRAM_BYTES];
-    ByteBuffer in = Linux.struct(datagram);
+    ByteBuffer in = Native.struct(datagram);
     while (true) {
-      long end = Linux.read(socket, datagram, datagram.length);
+      long end = Libc.READ.require(socket, datagram, datagram.length);
       for (int at = 0; at < end; at += aligned(in.getInt(at))) {
         int type = in.getChar(at + 4);
         if (type == ERROR && in.getInt(at + HEADER_BYTES) != 0) {
-          throw new LastErrorException(-in.getInt(at + HEADER_BYTES));
+          throw new Errno(-in.getInt(at + HEADER_BYTES));
         } else if (type == ERROR || type == DONE) {
           return answers;
         }
@@ -61,7 +63,7 @@ final class Netlink implements AutoCloseable {
 
   static byte[] message(int type, int flags, byte[]... parts) {
     byte[] message = join(new byte[HEADER_BYTES], join(parts));
-    Linux.struct(message)
+    Native.struct(message)
         .putInt(message.length)
         .putShort((short) type)
         .putShort((short) (flags | REQUEST));
@@ -70,7 +72,7 @@ final class Netlink implements AutoCloseable {
 
   static byte[] attribute(int type, byte[] value) {
     byte[] attribute = new byte[aligned(4 + value.length)];
-    Linux.struct(attribute).putShort((short) (4 + value.length)).putShort((short) type).put(value);
+    Native.struct(attribute).putShort((short) (4 + value.length)).putShort((short) type).put(value);
     return attribute;
   }
 
@@ -80,7 +82,7 @@ final class Netlink implements AutoCloseable {
 
   /** The value of an attribute in an answer whose attributes begin at an offset. */
   static Optional<byte[]> find(byte[] answer, int offset, int type) {
-    ByteBuffer in = Linux.struct(answer);
+    ByteBuffer in = Native.struct(answer);
     for (int at = offset; at < answer.length; at += aligned(in.getChar(at))) {
       if (in.getChar(at + 2) == type) {
         return Optional.of(Arrays.copyOfRange(answer, at + 4, at + in.getChar(at)));
@@ -101,6 +103,6 @@ final class Netlink implements AutoCloseable {
 
   @Override
   public void close() {
-    Linux.close(socket);
+    Libc.CLOSE.require(socket);
   }
 }

@@ -2,14 +2,16 @@ package vmft.net.tap;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Memory;
-import com.sun.jna.Pointer;
+import java.lang.ref.Reference;
+import java.nio.ByteBuffer;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 import vmft.packet.MacAddress;
 
 /**
  * A network interface in the calling thread's network namespace. Every method asks the kernel and
- * throws {@link LastErrorException} if the interface does not exist or the right is missing.
+ * throws {@link Errno} if the interface does not exist or the right is missing.
  */
 record NetworkDevice(String name) {
   /** The kernel's {@code struct ifreq}: a name, then a value. */
@@ -26,19 +28,17 @@ record NetworkDevice(String name) {
   }
 
   /** A request about this interface, or about the next free name if it contains {@code %d}. */
-  static Memory request(String name, int value) {
-    Memory request = new Memory(IFREQ_BYTES);
-    request.clear();
-    byte[] bytes = name.getBytes(US_ASCII);
-    request.write(0, bytes, 0, bytes.length);
-    request.setInt(VALUE, value);
-    return request;
+  static ByteBuffer request(String name, int value) {
+    return Native.allocate(IFREQ_BYTES).put(0, name.getBytes(US_ASCII)).putInt(VALUE, value);
   }
 
-  static Memory request(String name, Pointer value) {
-    Memory request = request(name, 0);
-    request.setPointer(VALUE, value);
-    return request;
+  /** Makes a request that points to more memory. */
+  void askWith(long what, ByteBuffer more) {
+    try {
+      ask(what, request(name, 0).putLong(VALUE, Native.addressOf(more)));
+    } finally {
+      Reference.reachabilityFence(more);
+    }
   }
 
   static NetworkDevice withIndex(int index) {
@@ -46,17 +46,17 @@ record NetworkDevice(String name) {
   }
 
   /** The interface that the kernel's answer names. */
-  static NetworkDevice named(Memory answer) {
-    return new NetworkDevice(answer.getString(0, US_ASCII.name()));
+  static NetworkDevice named(ByteBuffer answer) {
+    return new NetworkDevice(Native.textIn(answer, 0));
   }
 
-  static Memory ask(long what, Memory request) {
-    int socket = Linux.socket(Linux.AF_INET, Linux.SOCK_DGRAM | Linux.O_CLOEXEC, 0);
+  static ByteBuffer ask(long what, ByteBuffer request) {
+    int socket = Libc.SOCKET.require(Libc.AF_INET, Libc.SOCK_DGRAM | Libc.O_CLOEXEC, 0);
     try {
-      Linux.ioctl(socket, what, request);
+      Libc.IOCTL.require(socket, what, request);
       return request;
     } finally {
-      Linux.close(socket);
+      Libc.CLOSE.require(socket);
     }
   }
 
@@ -90,19 +90,18 @@ record NetworkDevice(String name) {
   }
 
   MacAddress macAddress() {
-    byte[] bytes =
-        ask(Linux.SIOCGIFHWADDR, request(name, 0)).getByteArray(VALUE + 2, MacAddress.BYTES);
+    byte[] bytes = new byte[MacAddress.BYTES];
+    ask(Linux.SIOCGIFHWADDR, request(name, 0)).get(VALUE + 2, bytes);
     return MacAddress.of(bytes);
   }
 
   /** The kernel's driver, such as {@code tun} or {@code e1000e}; empty if it has no name. */
   String driver() {
-    try (Memory info = new Memory(DRIVER_INFO_BYTES)) {
-      info.clear();
-      info.setInt(0, ETHTOOL_GDRVINFO);
-      ask(Linux.SIOCETHTOOL, request(name, info));
-      return info.getString(4, US_ASCII.name());
-    } catch (LastErrorException e) {
+    ByteBuffer info = Native.allocate(DRIVER_INFO_BYTES).putInt(0, ETHTOOL_GDRVINFO);
+    try {
+      askWith(Linux.SIOCETHTOOL, info);
+      return Native.textIn(info, 4);
+    } catch (Errno e) {
       return "";
     }
   }
@@ -113,8 +112,8 @@ record NetworkDevice(String name) {
    * connections.
    */
   void prepare(NetworkDevice port) {
-    Memory address = ask(Linux.SIOCGIFHWADDR, request(port.name, 0));
-    address.write(VALUE + 2, new byte[] {(byte) 0xFE, (byte) 0xFF, (byte) 0xFF}, 0, 3);
+    ByteBuffer address = ask(Linux.SIOCGIFHWADDR, request(port.name, 0));
+    address.put(VALUE + 2, new byte[] {(byte) 0xFE, (byte) 0xFF, (byte) 0xFF});
     ask(Linux.SIOCSIFHWADDR, address);
     ask(Linux.SIOCSIFMTU, request(port.name, mtu()));
   }

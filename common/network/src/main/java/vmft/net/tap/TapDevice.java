@@ -1,11 +1,13 @@
 package vmft.net.tap;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Memory;
+import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import vmft.core.Daemon;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 import vmft.net.address.Offloads;
 import vmft.packet.EthernetFrame;
 
@@ -25,16 +27,16 @@ final class TapDevice implements AutoCloseable {
    * Opens an interface, or creates it. The kernel removes a created one at the end.
    *
    * @param name {@code %d} in it stands for the next free number
-   * @throws LastErrorException if it cannot be used; see {@link #explain}
+   * @throws Errno if it cannot be used; see {@link #explain}
    */
   static TapDevice open(String name) {
-    int tap = Linux.open("/dev/net/tun", Linux.O_RDWR | Linux.O_NONBLOCK | Linux.O_CLOEXEC);
+    int tap = Libc.OPEN.require("/dev/net/tun", Libc.O_RDWR | Libc.O_NONBLOCK | Libc.O_CLOEXEC);
     try {
-      Memory request = NetworkDevice.request(name, Linux.IFF_TAP | Linux.IFF_NO_PI);
-      Linux.ioctl(tap, Linux.TUNSETIFF, request);
+      ByteBuffer request = NetworkDevice.request(name, Linux.IFF_TAP | Linux.IFF_NO_PI);
+      Libc.IOCTL.require(tap, Linux.TUNSETIFF, request);
       return new TapDevice(NetworkDevice.named(request), tap);
-    } catch (LastErrorException e) {
-      Linux.close(tap);
+    } catch (Errno e) {
+      Libc.CLOSE.require(tap);
       throw e;
     }
   }
@@ -44,14 +46,14 @@ final class TapDevice implements AutoCloseable {
    *
    * @param command what root can type to give this user an interface
    */
-  static String explain(LastErrorException error, String command) {
-    return switch (error.getErrorCode()) {
-      case Linux.ENOENT, Linux.ENODEV ->
+  static String explain(Errno error, String command) {
+    return switch (error.number()) {
+      case Errno.ENOENT, Errno.ENODEV ->
           "this host has no TAP interfaces (/dev/net/tun); as root, run: modprobe tun";
-      case Linux.EPERM, Linux.EACCES ->
+      case Errno.EPERM, Errno.EACCES ->
           "permission denied; run this command as root, or once, as root: " + command;
-      case Linux.EBUSY -> "another program uses it; stop that program or choose another name";
-      case Linux.EINVAL -> "this interface exists but is not a TAP interface; choose another name";
+      case Errno.EBUSY -> "another program uses it; stop that program or choose another name";
+      case Errno.EINVAL -> "this interface exists but is not a TAP interface; choose another name";
       default -> error.getMessage();
     };
   }
@@ -78,8 +80,8 @@ final class TapDevice implements AutoCloseable {
    */
   synchronized boolean send(byte[] frame) {
     try {
-      return !closed && Linux.write(tap, frame, frame.length) == frame.length;
-    } catch (LastErrorException e) {
+      return !closed && Libc.WRITE.require(tap, frame, frame.length) == frame.length;
+    } catch (Errno e) {
       return false;
     }
   }
@@ -92,7 +94,7 @@ final class TapDevice implements AutoCloseable {
     }
     synchronized (this) {
       closed = true;
-      Linux.close(tap);
+      Libc.CLOSE.require(tap);
     }
   }
 
@@ -100,10 +102,10 @@ final class TapDevice implements AutoCloseable {
   static final class Receiver implements AutoCloseable {
     /** A packet socket also reports that its card was down, or a frame that it cannot describe. */
     private static final Set<Integer> PASSING =
-        Set.of(Linux.EINTR, Linux.EAGAIN, Linux.ENETDOWN, Linux.EINVAL);
+        Set.of(Errno.EINTR, Errno.EAGAIN, Errno.ENETDOWN, Errno.EINVAL);
 
     private final int source;
-    private final int wakeUp = Linux.eventfd(0, Linux.O_CLOEXEC);
+    private final int wakeUp = Libc.EVENTFD.require(0, Libc.O_CLOEXEC);
     private final Thread thread;
     private final AtomicLong undescribed = new AtomicLong();
     private volatile boolean closed;
@@ -114,34 +116,37 @@ final class TapDevice implements AutoCloseable {
     }
 
     private void read(Consumer<byte[]> frames, Consumer<String> failed) {
-      try (Memory polled = Linux.pollfds(source, wakeUp);
-          Memory buffer = new Memory(Offloads.HEADER_BYTES + EthernetFrame.MAX_BYTES)) {
+      ByteBuffer polled = Linux.pollfds(source, wakeUp);
+      ByteBuffer buffer = Native.allocate(Offloads.HEADER_BYTES + EthernetFrame.MAX_BYTES);
+      try {
         while (!closed) {
           receive(polled, buffer, frames);
         }
-      } catch (LastErrorException e) {
+      } catch (Errno e) {
         failed.accept(e.getMessage());
       }
     }
 
-    private void receive(Memory polled, Memory buffer, Consumer<byte[]> frames) {
+    private void receive(ByteBuffer polled, ByteBuffer buffer, Consumer<byte[]> frames) {
       int length;
       try {
-        Linux.poll(polled, 2, -1);
+        Libc.POLL.require(polled, 2, -1);
         if (!Linux.isFirstReady(polled)) {
           return;
         }
-        length = (int) Linux.read(source, buffer, buffer.size());
-      } catch (LastErrorException e) {
-        if (!PASSING.contains(e.getErrorCode())) {
+        length = Libc.READ.require(source, buffer, buffer.capacity());
+      } catch (Errno e) {
+        if (!PASSING.contains(e.number())) {
           throw e;
         }
-        if (e.getErrorCode() == Linux.EINVAL) {
+        if (e.number() == Errno.EINVAL) {
           undescribed.incrementAndGet();
         }
         return;
       }
-      frames.accept(buffer.getByteArray(0, length));
+      byte[] frame = new byte[length];
+      buffer.get(0, frame);
+      frames.accept(frame);
     }
 
     /** How many joined frames the kernel has dropped, because it could not describe them. */
@@ -153,13 +158,13 @@ final class TapDevice implements AutoCloseable {
     public void close() {
       closed = true;
       byte[] one = {1, 0, 0, 0, 0, 0, 0, 0};
-      Linux.write(wakeUp, one, one.length);
+      Libc.WRITE.require(wakeUp, one, one.length);
       try {
         thread.join();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
-      Linux.close(wakeUp);
+      Libc.CLOSE.require(wakeUp);
     }
   }
 }

@@ -1,8 +1,8 @@
 package vmft.net.tap;
 
-import com.sun.jna.LastErrorException;
 import java.io.IOException;
 import java.util.function.Consumer;
+import vmft.linux.Errno;
 import vmft.net.netty.SwitchServer;
 
 /** A TAP interface of this host, connected to a port of the switch. */
@@ -33,13 +33,13 @@ public final class TapUplink implements AutoCloseable {
       TapUplink uplink = new TapUplink(tap, server.attach("tap " + name, tap::send));
       uplink.start(notes);
       return uplink;
-    } catch (LastErrorException | IOException e) {
+    } catch (Errno | IOException e) {
       if (tap != null) {
         tap.close();
       }
       String command = "ip tuntap add %1$s mode tap user $USER && ip link set %1$s up";
       String reason =
-          e instanceof LastErrorException error
+          e instanceof Errno error
               ? TapDevice.explain(error, command.formatted(name))
               : e.getMessage();
       throw new IOException("--tap " + name + ": " + reason, e);
@@ -54,7 +54,7 @@ public final class TapUplink implements AutoCloseable {
               notes.accept(
                   "TAP interface %s was removed (%s); frames to it are lost."
                       .formatted(tap.device().name(), reason)));
-    } catch (LastErrorException e) {
+    } catch (Errno e) {
       port.close();
       throw e;
     }

@@ -13,10 +13,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +22,7 @@ import vmft.console.ConsoleHistory;
 import vmft.console.ConsoleState;
 import vmft.console.ConsoleState.Phase;
 import vmft.console.GuestConsole.Keyboard;
+import vmft.testing.Wait;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.TlsSettings;
 
@@ -76,7 +75,7 @@ class ConsoleServerTest {
         screens.get(who).client.type(text("" + (char) ('a' + who)));
       }
     }
-    await(() -> machine.typed().length() == 600);
+    Wait.until(() -> machine.typed().length() == 600);
     for (char who = 'a'; who <= 'c'; who++) {
       assertThat(machine.typed().chars().filter(each(who))).hasSize(200);
     }
@@ -121,7 +120,7 @@ class ConsoleServerTest {
       for (int i = 1; i <= 100; i++) {
         server.write(much);
         long shown = (long) i * much.length;
-        await(() -> screen.length() == shown);
+        Wait.until(() -> screen.length() == shown);
       }
     }
   }
@@ -150,7 +149,7 @@ class ConsoleServerTest {
     server.write(text("last words"));
     server.changed(new ConsoleState(Phase.OFF, 0, 0));
     server.close();
-    await(() -> screen.over);
+    Wait.until(() -> screen.over);
     screen.await("attached, last words");
   }
 
@@ -165,7 +164,7 @@ class ConsoleServerTest {
     server.write(text("secret"));
     Screen stranger = attach(server);
     stranger.client.type(text("attack"));
-    await(() -> stranger.client.lastFailure().contains("does it require certificates?"));
+    Wait.until(() -> stranger.client.lastFailure().contains("does it require certificates?"));
 
     Screen screen = attach(tls, server);
     screen.client.type(text("abc"));
@@ -185,9 +184,9 @@ class ConsoleServerTest {
     machine.goLive();
     Screen alice = attach(observer, server);
     alice.client.type(text("early"));
-    await(() -> alice.readOnly);
+    Wait.until(() -> alice.readOnly);
     alice.client.type(text("late"));
-    await(() -> alice.accepted.get() == "earlylate".length());
+    Wait.until(() -> alice.accepted.get() == "earlylate".length());
     server.write(text("news"));
     alice.await("news");
 
@@ -226,14 +225,6 @@ class ConsoleServerTest {
     screen.client = ConsoleClient.attach(addresses, tls, screen);
     opened.push(screen.client);
     return screen;
-  }
-
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("deadline").isLessThan(end);
-      TimeUnit.MILLISECONDS.sleep(2);
-    }
   }
 
   private static byte[] text(String text) {
@@ -278,7 +269,7 @@ class ConsoleServerTest {
     }
 
     void awaitTyped(String expected) throws InterruptedException {
-      await(() -> typed().length() >= expected.length());
+      Wait.until(() -> typed().length() >= expected.length());
       assertThat(typed()).isEqualTo(expected);
     }
   }
@@ -295,7 +286,7 @@ class ConsoleServerTest {
     }
 
     void await(String expected) throws InterruptedException {
-      ConsoleServerTest.await(() -> length() >= expected.length());
+      Wait.until(() -> length() >= expected.length());
       synchronized (this) {
         assertThat(shown.toString(US_ASCII)).isEqualTo(expected);
       }

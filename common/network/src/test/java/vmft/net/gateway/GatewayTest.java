@@ -28,6 +28,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -37,10 +38,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import vmft.net.BootHold;
 import vmft.net.LoopbackPorts;
 import vmft.net.Publication;
 import vmft.net.Segment;
 import vmft.packet.TcpSegment;
+import vmft.testing.Wait;
 
 /** Ordinary sockets on both sides of real gateways. */
 @SuppressWarnings("AddressSelection") // all addresses are literal
@@ -131,14 +134,10 @@ class GatewayTest {
         .as("longer than a takeover")
         .isGreaterThan(Duration.ofSeconds(14));
     assertThatThrownBy(() -> connect(false)).isInstanceOf(ConnectException.class);
-    while (b.obstacle().isEmpty()) {
-      Thread.sleep(5);
-    }
+    Wait.until(() -> b.obstacle().isPresent());
 
     network.loses = frame -> false;
-    while (b.obstacle().isPresent()) {
-      Thread.sleep(5);
-    }
+    Wait.until(() -> b.obstacle().isEmpty());
     assertWorks(open);
     assertWorks(connect(false));
   }
@@ -413,5 +412,25 @@ class GatewayTest {
     byte[] bytes = new byte[count];
     new Random(count).nextBytes(bytes);
     return bytes;
+  }
+
+  @Test
+  void clientWaitsUntilABootingGuestListensAndIsRefusedAfterTheLimit() throws Exception {
+    AtomicLong now = new AtomicLong();
+    AtomicLong dropped = new AtomicLong();
+    BootHold hold = new BootHold(now::get);
+    network.loses = frame -> hold.drops(frame) && dropped.incrementAndGet() > 0;
+    server.close();
+    hold.begin();
+
+    Socket early = network.onHosts(() -> new Socket("127.0.0.1", PORT_B));
+    Wait.until(() -> dropped.get() > 0);
+    server = network.inGuest(() -> new ServerSocket(PORT));
+    assertWorks(new Ends(server.accept(), early));
+
+    server.close();
+    now.addAndGet(BootHold.LIMIT.toNanos());
+    Socket late = network.onHosts(() -> new Socket("127.0.0.1", PORT_B));
+    assertThatThrownBy(late.getInputStream()::read).hasMessage("Connection reset");
   }
 }

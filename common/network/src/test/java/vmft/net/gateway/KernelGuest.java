@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -37,6 +36,7 @@ import vmft.net.tap.NetworkNamespace;
 import vmft.net.tap.TapUplink;
 import vmft.packet.ArpPacket;
 import vmft.packet.MacAddress;
+import vmft.testing.Wait;
 import vmft.tls.TlsSettings;
 
 /**
@@ -130,9 +130,7 @@ final class KernelGuest implements AutoCloseable {
     replica =
         new GatewayClient(machine, TlsSettings.LOCAL_ONLY, frame -> carry(frame, card::receive));
     replica.use(gateways);
-    while (replica.faults().values().stream().anyMatch(Optional::isPresent)) {
-      TimeUnit.MILLISECONDS.sleep(5);
-    }
+    Wait.until(() -> replica.faults().values().stream().noneMatch(Optional::isPresent));
     replica.showTerm(new Term(machine, ++term));
     byte[] mac = guest.call(() -> NetworkInterface.getByName("eth0").getHardwareAddress());
     replica.send(ArpPacket.gratuitous(MacAddress.of(mac), GatewayPort.GUEST));

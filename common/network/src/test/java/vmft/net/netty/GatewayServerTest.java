@@ -8,9 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -18,6 +16,7 @@ import vmft.core.MachineId;
 import vmft.packet.CableFault;
 import vmft.packet.EthernetFrame;
 import vmft.packet.MacAddress;
+import vmft.testing.Wait;
 import vmft.tls.TlsSettings;
 
 @Timeout(120)
@@ -54,7 +53,7 @@ class GatewayServerTest {
           Map.of("a", new InetSocketAddress(loopback, host.port()));
       replica.use(hosts);
       stranger.use(hosts);
-      await(() ->
+      Wait.until(() ->
           replica
               .faults()
               .get("a")
@@ -62,18 +61,12 @@ class GatewayServerTest {
       assertThat(replica.isConnected()).isFalse();
 
       host.open(zulu, ofZulu, Optional::empty);
-      await(replica::isConnected);
+      Wait.until(replica::isConnected);
       stranger.send(FRAME);
       replica.send(FRAME);
       assertThat(atZulu.take()).isEqualTo(FRAME);
       assertThat(stranger.isConnected()).as("without the key").isFalse();
       assertThat(atAlpha).isEmpty();
-    }
-  }
-
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    while (!condition.getAsBoolean()) {
-      TimeUnit.MILLISECONDS.sleep(10);
     }
   }
 
@@ -92,7 +85,7 @@ class GatewayServerTest {
           () -> Optional.of("it has failed").filter(it -> probes.incrementAndGet() > 2));
       replica.use(Map.of("a", new InetSocketAddress(loopback, host.port())));
 
-      await(() ->
+      Wait.until(() ->
           replica
               .faults()
               .get("a")

@@ -21,7 +21,6 @@ import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -37,6 +36,7 @@ import vmft.packet.EthernetFrame;
 import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
 import vmft.packet.PcapFile;
+import vmft.testing.Wait;
 import vmft.tls.CertificateAuthority;
 import vmft.tls.TlsSettings;
 
@@ -134,7 +134,7 @@ class SwitchTest {
     backup.port.send(frame(GUEST, CLIENT, 200));
     assertThat(client.next()).hasSize(200);
     primary.port.send(frame(GUEST, CLIENT, 101));
-    await(() -> server.ports().get(0).framesFenced() == 1);
+    Wait.until(() -> server.ports().get(0).framesFenced() == 1);
     backup.port.send(frame(GUEST, CLIENT, 201));
 
     assertThat(client.next()).hasSize(201);
@@ -173,7 +173,7 @@ class SwitchTest {
     primary.port.showTerm(new Term("m", 1));
     backup.port.showTerm(new Term("m", 2));
     first.close();
-    await(() -> !primary.port.isConnected() && !backup.port.isConnected());
+    Wait.until(() -> !primary.port.isConnected() && !backup.port.isConnected());
 
     SwitchServer second =
         SwitchServer.start(first.address(), TlsSettings.LOCAL_ONLY, Optional.empty());
@@ -181,11 +181,11 @@ class SwitchTest {
     for (Cable cable : List.of(primary, backup, client)) {
       assertThat(cable.port.awaitConnected(DEADLINE)).isTrue();
     }
-    await(() -> second.ports().size() == 3);
+    Wait.until(() -> second.ports().size() == 3);
     backup.port.send(frame(GUEST, CLIENT, 200));
     assertThat(client.next()).hasSize(200);
     primary.port.send(frame(GUEST, CLIENT, 101));
-    await(() -> second.ports().stream().anyMatch(port -> port.framesFenced() == 1));
+    Wait.until(() -> second.ports().stream().anyMatch(port -> port.framesFenced() == 1));
     assertThat(client.received).isEmpty();
   }
 
@@ -270,12 +270,12 @@ class SwitchTest {
     for (int i = 0; i < SwitchServer.MAX_PORTS; i++) {
       opened.add(speaking(server));
     }
-    await(() -> server.ports().size() == SwitchServer.MAX_PORTS);
+    Wait.until(() -> server.ports().size() == SwitchServer.MAX_PORTS);
     try (Socket socket = speaking(server)) {
       assertThat(endOf(socket)).isTrue();
     }
     opened.removeLast().close();
-    await(() -> server.ports().size() == SwitchServer.MAX_PORTS - 1);
+    Wait.until(() -> server.ports().size() == SwitchServer.MAX_PORTS - 1);
     attach(server);
   }
 
@@ -293,7 +293,7 @@ class SwitchTest {
     for (int i = 0; i < SwitchServer.MAX_PORTS; i++) {
       opened.add(new Socket(InetAddress.getLoopbackAddress(), server.address().getPort()));
     }
-    await(() -> server.ports().size() == SwitchServer.PORTS_FOR_SILENT_HOSTS);
+    Wait.until(() -> server.ports().size() == SwitchServer.PORTS_FOR_SILENT_HOSTS);
     Cable a = attach(server);
     Cable b = attach(server);
     a.port.send(frame(CLIENT, GUEST, 60));
@@ -327,7 +327,7 @@ class SwitchTest {
       out.write(new byte[10]);
       assertThat(a.next()).hasSize(60);
     }
-    await(() -> server.ports().size() == 1);
+    Wait.until(() -> server.ports().size() == 1);
     assertThat(a.received).isEmpty();
   }
 
@@ -338,7 +338,7 @@ class SwitchTest {
     Cable reader = attach(server);
     try (Socket deaf = new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
       deaf.setReceiveBufferSize(4096);
-      await(() -> server.ports().size() == 3);
+      Wait.until(() -> server.ports().size() == 3);
       while (server.ports().get(2).framesDropped() == 0) {
         sender.port.send(frame(CLIENT, GUEST, 60_000));
         assertThat(reader.next()).hasSize(60_000);
@@ -379,7 +379,7 @@ class SwitchTest {
     Cable a = attach(first);
     Cable b = attach(first);
     first.close();
-    await(() -> !a.port.isConnected() && !b.port.isConnected());
+    Wait.until(() -> !a.port.isConnected() && !b.port.isConnected());
     assertThat(a.port.send(frame(CLIENT, GUEST, 60))).isFalse();
     assertThat(a.port.fault()).map(CableFault::kind).contains(CableFault.Kind.NO_SWITCH);
 
@@ -387,7 +387,7 @@ class SwitchTest {
     opened.add(second);
     assertThat(a.port.awaitConnected(DEADLINE)).isTrue();
     assertThat(b.port.awaitConnected(DEADLINE)).isTrue();
-    await(() -> second.ports().size() == 2); // a client may be connected before it is accepted
+    Wait.until(() -> second.ports().size() == 2); // a client may be connected before it is accepted
     a.port.send(frame(CLIENT, GUEST, 60));
     assertThat(b.next()).hasSize(60);
   }
@@ -407,7 +407,7 @@ class SwitchTest {
             silent.getInputStream().readNBytes(Integer.BYTES + SwitchServer.PROBE.length);
         silent.getOutputStream().write(probe);
         assertThat(client.awaitConnected(DEADLINE)).isTrue();
-        await(() -> !client.isConnected());
+        Wait.until(() -> !client.isConnected());
         assertThat(client.fault()).map(CableFault::kind).contains(CableFault.Kind.SWITCH_SILENT);
       }
     }
@@ -448,10 +448,10 @@ class SwitchTest {
     opened.add(a.port);
     Cable b = new Cable(server.address(), tls);
     opened.add(b.port);
-    await(() -> server.ports().size() == 2);
+    Wait.until(() -> server.ports().size() == 2);
     assertThat(stranger.port.awaitConnected(DEADLINE)).isTrue();
     stranger.port.send(frame(CLIENT, GUEST, 61));
-    await(() -> !stranger.port.isConnected());
+    Wait.until(() -> !stranger.port.isConnected());
     a.port.send(frame(CLIENT, GUEST, 60));
     assertThat(b.next()).hasSize(60);
     assertThat(server.ports()).hasSize(2);
@@ -518,16 +518,8 @@ class SwitchTest {
     Cable cable = new Cable(server.address(), TlsSettings.LOCAL_ONLY);
     opened.add(cable.port);
     assertThat(cable.port.awaitConnected(DEADLINE)).isTrue();
-    await(() -> server.ports().stream().skip(before).anyMatch(port -> !port.silent()));
+    Wait.until(() -> server.ports().stream().skip(before).anyMatch(port -> !port.silent()));
     return cable;
-  }
-
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + DEADLINE.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("deadline").isLessThan(end);
-      TimeUnit.MILLISECONDS.sleep(1);
-    }
   }
 
   private static byte[] frame(MacAddress from, MacAddress to, int length) {

@@ -17,7 +17,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
@@ -30,12 +29,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.core.MachineId;
 import vmft.core.Term;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 import vmft.net.address.IpAddress;
 import vmft.net.address.Lan;
 import vmft.packet.Contact;
 import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
 import vmft.packet.UdpDatagram;
+import vmft.testing.Wait;
 
 /** Hosts, client and guests are network stacks of this kernel. */
 @Tag("slow")
@@ -112,7 +114,7 @@ class AddressPortTest {
         "ip link add to%d up master eth0 type veth peer name eth0 netns %s"
             .formatted(number, host.id()));
     configure(host, number);
-    await(() -> host.call(() -> HostNetwork.answersPing(ip(IPV4 + 9), 100)));
+    Wait.until(() -> host.call(() -> HostNetwork.answersPing(ip(IPV4 + 9), 100)));
   }
 
   private static void configure(NetworkNamespace stack, int number) throws Exception {
@@ -180,9 +182,9 @@ class AddressPortTest {
     Guest guest = new Guest(50).runOn(a, 1);
     Connection connection = connect(client, guest.stack, IPV4 + 50);
     sh(a, "ip link delete eth0");
-    await(() -> !guest.live.isConnected());
+    Wait.until(() -> !guest.live.isConnected());
     plugIn(a, 1);
-    await(guest.live::isConnected);
+    Wait.until(guest.live::isConnected);
     transfer(connection.one, connection.other);
   }
 
@@ -192,18 +194,18 @@ class AddressPortTest {
     plugIn(spare, 3);
     Guest guest = new Guest(50).runOn(a, 1);
     AddressPort backup = guest.replicaOn(b);
-    await(() -> guest.live.contact() == Contact.FULL && backup.contact() == Contact.FULL);
+    Wait.until(() -> guest.live.contact() == Contact.FULL && backup.contact() == Contact.FULL);
 
     sh(client, "ip link set to1 nomaster"); // the client's kernel still answers there
-    await(() -> guest.live.contact().isWorseThan(Contact.FULL));
-    await(() -> backup.contact().isWorseThan(Contact.FULL));
+    Wait.until(() -> guest.live.contact().isWorseThan(Contact.FULL));
+    Wait.until(() -> backup.contact().isWorseThan(Contact.FULL));
     List<Greeter.Network> networks =
         List.of(
             new Greeter.Network(Optional.of("br9"), List.of()),
             new Greeter.Network(Optional.empty(), List.of(ip("198.51.100.1"))),
             new Greeter.Network(Optional.empty(), List.of(ip(IPV4 + 50))));
     spare.call(Executors.callable(() -> new Greeter().greet(networks)));
-    await(() -> backup.contact() == Contact.FULL);
+    Wait.until(() -> backup.contact() == Contact.FULL);
     assertThat(guest.live.contact()).isLessThan(Contact.NO_ROUTER);
   }
 
@@ -212,10 +214,10 @@ class AddressPortTest {
     sh(client, "ip address add 192.0.2.254/24 dev eth0");
     sh(a, "ip route add default via 192.0.2.254");
     Guest guest = new Guest(50).runOn(a, 1);
-    await(() -> guest.live.contact() == Contact.FULL);
+    Wait.until(() -> guest.live.contact() == Contact.FULL);
 
     sh(client, "ip address delete 192.0.2.254/24 dev eth0");
-    await(() -> guest.live.contact() != Contact.FULL);
+    Wait.until(() -> guest.live.contact() != Contact.FULL);
     assertThat(guest.live.contact()).isEqualTo(Contact.NO_HOST);
     assertThat(guest.live.gap().orElseThrow()).startsWith("the router 192.0.2.254 is silent");
   }
@@ -240,10 +242,10 @@ class AddressPortTest {
   @Test
   void namesTheSettingOfACardWhoseJoinedFramesGetLost() throws Exception {
     NetworkNamespace host = keep(NetworkNamespace.create());
-    int tap = host.call(() -> Linux.open("/dev/net/tun", Linux.O_RDWR | Linux.O_CLOEXEC));
-    keep(() -> Linux.close(tap));
+    int tap = host.call(() -> Libc.OPEN.require("/dev/net/tun", Libc.O_RDWR | Libc.O_CLOEXEC));
+    keep(() -> Libc.CLOSE.require(tap));
     int flags = Linux.IFF_TAP | Linux.IFF_NO_PI | /* IFF_VNET_HDR */ 0x4000;
-    host.call(() -> Linux.ioctl(tap, Linux.TUNSETIFF, NetworkDevice.request("eth0", flags)));
+    host.call(() -> Libc.IOCTL.require(tap, Linux.TUNSETIFF, NetworkDevice.request("eth0", flags)));
     configure(host, 1);
     AddressPort port = new Guest(50).replicaOn(host);
     byte[] frame =
@@ -252,22 +254,23 @@ class AddressPortTest {
             .toFrame(new MacAddress(2), host.call(() -> new NetworkDevice("eth0").macAddress()))
             .encode();
     byte[] joined = new byte[10 + frame.length];
-    ByteBuffer header = Linux.struct(joined).put(new byte[] {1, 3}).putShort((short) 42);
+    ByteBuffer header = Native.struct(joined).put(new byte[] {1, 3}).putShort((short) 42);
     header.putShort((short) 400).putShort((short) 34).putShort((short) 6).put(frame);
-    Linux.write(tap, joined, joined.length);
+    Libc.WRITE.require(tap, joined, joined.length);
 
-    await(() -> port.warning().filter(it -> it.endsWith("ethtool -K eth0 lro off")).isPresent());
+    Wait.until(
+        () -> port.warning().filter(it -> it.endsWith("ethtool -K eth0 lro off")).isPresent());
   }
 
   @Test
   void findsTheDeviceThatHasAnAddress() throws Exception {
     sh(client, "echo 1 >/proc/sys/net/ipv4/icmp_echo_ignore_all");
     AddressPort port = new Guest(9).replicaOn(a);
-    await(() -> port.probe().isPresent());
+    Wait.until(() -> port.probe().isPresent());
 
     assertThat(port.warning().orElseThrow()).contains("in use by the device 02:00:00:00:00:09");
     assertThat(a.call(() -> HostNetwork.userOf(ip(IPV4 + 1)))).isPresent();
-    await(() -> a.call(() -> HostNetwork.userOf(ip(IPV6 + 2))).isPresent());
+    Wait.until(() -> a.call(() -> HostNetwork.userOf(ip(IPV6 + 2))).isPresent());
     assertThat(a.call(() -> HostNetwork.userOf(ip(IPV4 + 50)))).isEmpty();
   }
 
@@ -278,13 +281,13 @@ class AddressPortTest {
         client.call(() -> IngressDrop.install(new NetworkDevice("to2"), List.of(ip(IPV4 + 50))));
     AddressPort backup = guest.replicaOn(b);
 
-    await(() ->
+    Wait.until(() ->
         backup
             .warning()
             .filter(it -> it.startsWith("192.0.2.50 does not answer pings"))
             .isPresent());
     firewall.close(); // as the kernel does after kill -9
-    await(() -> backup.warning().isEmpty());
+    Wait.until(() -> backup.warning().isEmpty());
   }
 
   @Test
@@ -355,15 +358,5 @@ class AddressPortTest {
 
   private static void sh(NetworkNamespace stack, String script) throws Exception {
     assertThat(stack.run("sh", "-ec", script)).as(script).isZero();
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    long began = System.nanoTime();
-    while (!condition.call()) {
-      assertThat((System.nanoTime() - began) / 1_000_000)
-          .as("milliseconds")
-          .isLessThan(DEADLINE_MILLIS);
-      Thread.sleep(20);
-    }
   }
 }

@@ -17,6 +17,7 @@ import vmft.packet.CableFault;
 import vmft.packet.Contact;
 import vmft.packet.Ipv4Address;
 import vmft.packet.MacAddress;
+import vmft.testing.Wait;
 
 /**
  * A host and its network are namespaces: the host's bridge br0 leads through the cable uplink to
@@ -76,7 +77,7 @@ class BridgePortTest {
     open();
     awaitConnected(true);
     assertThat(learned()).doesNotContain(guest.mac().toString());
-    await(
+    Wait.until(
         "the network has learned the address",
         () -> {
           guest.announce(); // repeated, like a live replica's
@@ -141,7 +142,7 @@ class BridgePortTest {
     ip(host, "route add default via 10.0.2.1");
     open();
     assertThat(guest.ping(Ipv4Address.parse("10.0.2.2"), DEADLINE)).isPresent();
-    await("contact", () -> port.contact() == Contact.FULL);
+    Wait.until("contact", () -> port.contact() == Contact.FULL);
     forwardToHost(false);
     awaitFault(CableFault.Kind.NETWORK_SILENT);
   }
@@ -190,11 +191,11 @@ class BridgePortTest {
   }
 
   private void awaitConnected(boolean expected) throws Exception {
-    await("connected=" + expected, () -> port.isConnected() == expected);
+    Wait.until("connected=" + expected, () -> port.isConnected() == expected);
   }
 
   private void awaitFault(CableFault.Kind kind) throws Exception {
-    await(kind.name(), () -> port.fault().filter(fault -> fault.kind() == kind).isPresent());
+    Wait.until(kind.name(), () -> port.fault().filter(fault -> fault.kind() == kind).isPresent());
   }
 
   /** For longer than it takes to notice a cut cable. */
@@ -202,18 +203,6 @@ class BridgePortTest {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(4);
     while (System.nanoTime() < end) {
       assertThat(port.isConnected()).isEqualTo(connected);
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
-  }
-
-  private interface Condition {
-    boolean holds() throws Exception;
-  }
-
-  private static void await(String what, Condition condition) throws Exception {
-    long end = System.nanoTime() + DEADLINE.toNanos();
-    while (!condition.holds()) {
-      assertThat(System.nanoTime()).as("deadline of: " + what).isLessThan(end);
       TimeUnit.MILLISECONDS.sleep(20);
     }
   }

@@ -2,14 +2,14 @@ package vmft.net.tap;
 
 import static org.assertj.core.api.Assumptions.assumeThat;
 
-import com.sun.jna.LastErrorException;
-import com.sun.jna.Native;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
 
 /**
  * A Linux network namespace. It belongs to one thread: only what runs or is opened there sees its
@@ -20,19 +20,7 @@ public final class NetworkNamespace implements AutoCloseable {
 
   private final ExecutorService thread = Executors.newSingleThreadExecutor();
 
-  static {
-    Native.register(NetworkNamespace.class, "c");
-  }
-
   private NetworkNamespace() {}
-
-  private static native int unshare(int flags) throws LastErrorException;
-
-  private static native int open(String path, int flags) throws LastErrorException;
-
-  private static native int setns(int file, int kind) throws LastErrorException;
-
-  private static native int close(int file);
 
   /** Skips the test if this computer or user cannot have namespaces and TAP interfaces. */
   public static NetworkNamespace create() throws Exception {
@@ -43,8 +31,8 @@ public final class NetworkNamespace implements AutoCloseable {
         .isTrue();
     NetworkNamespace namespace = new NetworkNamespace();
     try {
-      namespace.call(() -> unshare(CLONE_NEWNET));
-    } catch (LastErrorException e) {
+      namespace.call(() -> Libc.UNSHARE.require(CLONE_NEWNET));
+    } catch (Errno e) {
       namespace.close();
       assumeThat(e).as("the right to make a network namespace: run as root").isNull();
     }
@@ -60,9 +48,9 @@ public final class NetworkNamespace implements AutoCloseable {
   public Runnable entrance() throws Exception {
     String path = "/proc/" + id() + "/ns/net";
     return () -> {
-      int file = open(path, 0);
-      setns(file, CLONE_NEWNET);
-      close(file);
+      int file = Libc.OPEN.require(path, 0);
+      Libc.SETNS.require(file, CLONE_NEWNET);
+      Libc.CLOSE.require(file);
     };
   }
 

@@ -20,9 +20,9 @@ import vmft.amd64.jit.memory.Cpu;
 import vmft.engine.jit.CodeSpace;
 import vmft.engine.jit.Observer;
 import vmft.engine.jit.memory.FaultExits;
-import vmft.engine.jit.platform.NativeCall;
 import vmft.engine.jit.platform.NativeMemory;
 import vmft.engine.jit.platform.X86Assembler;
+import vmft.linux.Native;
 
 /**
  * The owner of all generated code. It finds blocks, has missing ones translated, links them, and
@@ -144,7 +144,7 @@ public final class CodeCache implements Host, CodePages.Owner {
 
   private void run(Cpu cpu, int position, int entry) {
     cpu.setField(Cpu.CONTEXT, contexts.current().base);
-    NativeCall.enter(cpu.address, address(position), address(entry));
+    Native.run(address(entry), cpu.address, address(position));
   }
 
   // Blocks

@@ -51,8 +51,8 @@ public final class Stubs {
   private static final int[] CALLEE_SAVED = {RBX, RBP, R12, R13, R14, R15};
 
   /**
-   * The entry from Java. It takes the {@link Cpu} and the code to run, as {@link NativeCall} passes
-   * them.
+   * The entry from Java. It takes the {@link Cpu} and the code to run, as {@link
+   * vmft.linux.Native#run} passes them.
    */
   public final int enter;
 

@@ -4,13 +4,13 @@ import static vmft.engine.jit.platform.X86Assembler.*;
 import static vmft.engine.jit.platform.X86Assembler.BELOW;
 import static vmft.engine.jit.platform.X86Assembler.NOT_EQUAL;
 
-import com.sun.jna.Native;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import vmft.engine.jit.platform.NativeMemory;
 import vmft.engine.jit.platform.X86Assembler;
+import vmft.linux.Libc;
 import vmft.log.Invariants;
 
 /**
@@ -33,7 +33,9 @@ final class FaultHandler {
   /** Another library may insist on being first, too. */
   private static final int MAX_HANDLERS = 16;
 
+  /** The JDK's libjsig replaces the function sigaction, and would put the JVM first. */
   private static final int RT_SIGACTION = 13;
+
   private static final int SIGSEGV = 11;
   private static final int SA_SIGINFO = 4;
 
@@ -44,10 +46,6 @@ final class FaultHandler {
   private static final int FAULT_ADDRESS = 16;
   private static final int SAVED_RBP = 120;
   private static final int SAVED_RIP = 168;
-
-  static {
-    Native.register("c");
-  }
 
   // Never freed, because another handler may pass its faults on to this one.
   private final NativeMemory code = NativeMemory.code(NAME, MAX_HANDLERS * 512);
@@ -114,17 +112,11 @@ final class FaultHandler {
   }
 
   /**
-   * Makes the system call for sigaction directly. The JDK's libjsig replaces the function
-   * sigaction, and would put the JVM first.
-   */
-  private static native long syscall(long number, long signal, long action, long old, long size);
-
-  /**
    * Puts our handler before all others, which another library may have undone since the last call.
    * Returns whether it is first.
    */
   synchronized boolean takeLead() {
-    if (syscall(RT_SIGACTION, SIGSEGV, 0, action.address(), Long.BYTES) != 0) {
+    if (Libc.SYSCALL.call(RT_SIGACTION, SIGSEGV, 0, action.address(), Long.BYTES) != 0) {
       return false;
     }
     ByteBuffer fields = action.bytes();
@@ -137,7 +129,7 @@ final class FaultHandler {
     }
     fields.putLong(HANDLER, handlers.computeIfAbsent(first, this::write));
     fields.putLong(FLAGS, fields.getLong(FLAGS) | SA_SIGINFO);
-    return syscall(RT_SIGACTION, SIGSEGV, action.address(), 0, Long.BYTES) == 0;
+    return Libc.SYSCALL.call(RT_SIGACTION, SIGSEGV, action.address(), 0, Long.BYTES) == 0;
   }
 
   /** Returns the address of a new handler. */

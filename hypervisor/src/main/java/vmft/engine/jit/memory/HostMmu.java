@@ -1,6 +1,5 @@
 package vmft.engine.jit.memory;
 
-import com.sun.jna.Native;
 import java.io.BufferedReader;
 import java.io.FileReader;
 import java.io.IOException;
@@ -8,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import vmft.engine.EngineUnavailableException;
 import vmft.engine.jit.platform.HostLimits;
 import vmft.engine.jit.platform.NativeMemory;
+import vmft.linux.Libc;
 import vmft.log.Invariants;
 
 /**
@@ -35,17 +35,11 @@ public class HostMmu {
   /** Counting all mappings of the process takes about 1 µs for each, and the guest waits. */
   private static final int FEW = 4096;
 
-  private static final int READ = 1;
-  private static final int READ_WRITE = 3;
-  private static final int FIXED = 0x10;
+  private static final int READ_WRITE = Libc.PROT_READ | Libc.PROT_WRITE;
   private static final int SHARED_POPULATED = 0x8001;
   private static final int RESERVED = 0x4022; // private, anonymous, without swap
 
   static final HostMmu OF_PROCESS = new HostMmu(Integer.MAX_VALUE);
-
-  static {
-    Native.register("c");
-  }
 
   /** The handler of faults, or null until the first window. Guarded by the class. */
   private static FaultHandler handler;
@@ -65,12 +59,6 @@ public class HostMmu {
   HostMmu(int most) {
     this.most = most;
   }
-
-  private static native long mmap(long at, long size, int protection, int flags, int file, long in);
-
-  private static native int mprotect(long at, long size, int protection);
-
-  private static native int munmap(long at, long size);
 
   /** Returns whether faults in windows reach their handler. Generated code relies on it. */
   public static synchronized boolean handlesFaults() {
@@ -95,12 +83,12 @@ public class HostMmu {
 
   /** Returns the start of a place, or 0. */
   private static synchronized long reserve() {
-    long start = mmap(0, PLACE_BYTES, 0, RESERVED, -1, 0);
-    if (start != -1 && !handler.places.add(start, PLACE_BYTES)) {
-      munmap(start, PLACE_BYTES);
+    long start = Libc.MMAP.call(0, PLACE_BYTES, 0, RESERVED, -1, 0);
+    if (start >= 0 && !handler.places.add(start, PLACE_BYTES)) {
+      Libc.MUNMAP.call(start, PLACE_BYTES);
       return 0;
     }
-    return start == -1 ? 0 : start;
+    return start < 0 ? 0 : start;
   }
 
   /** Returns null if the host has no room for another window. */
@@ -157,11 +145,11 @@ public class HostMmu {
 
   /** Returns whether Linux has done it. If not, the rest of the process has grown. */
   synchronized boolean succeeded(long result) {
-    if (result == -1) {
+    if (result < 0) {
       budget = Math.min(budget, mappings - RESERVE);
       nextCensus = System.nanoTime();
     }
-    return result != -1;
+    return result >= 0;
   }
 
   /** What a window has in the host: mappings beyond that of the empty window, and their bytes. */
@@ -193,21 +181,25 @@ public class HostMmu {
     }
 
     boolean map(long offset, long size, boolean writable, int file, long inFile, Use after) {
-      int protection = writable ? READ_WRITE : READ;
-      int flags = FIXED | SHARED_POPULATED;
+      int protection = writable ? READ_WRITE : Libc.PROT_READ;
+      int flags = Libc.MAP_FIXED | SHARED_POPULATED;
       return charge(after)
-          && settled(mmap(address() + offset, size, protection, flags, file, inFile), after);
+          && settled(
+              Libc.MMAP.call(address() + offset, size, protection, flags, file, inFile), after);
     }
 
     boolean protect(long offset, long size, boolean writable, Use after) {
       return charge(after)
-          && settled(mprotect(address() + offset, size, writable ? READ_WRITE : READ), after);
+          && settled(
+              Libc.MPROTECT.call(address() + offset, size, writable ? READ_WRITE : Libc.PROT_READ),
+              after);
     }
 
     /** The addresses stay reserved. */
     boolean unmap(long offset, long size, Use after) {
       return charge(after)
-          && settled(mmap(address() + offset, size, 0, FIXED | RESERVED, -1, 0), after);
+          && settled(
+              Libc.MMAP.call(address() + offset, size, 0, Libc.MAP_FIXED | RESERVED, -1, 0), after);
     }
 
     /** Mappings are paid for before a call and returned after it, so the count is never too low. */
@@ -242,7 +234,7 @@ public class HostMmu {
       if (!lost) {
         lost = true;
         handler.places.remove(start);
-        munmap(start, PLACE_BYTES);
+        Libc.MUNMAP.call(start, PLACE_BYTES);
         start = nowhere;
         change(Use.NONE);
       }

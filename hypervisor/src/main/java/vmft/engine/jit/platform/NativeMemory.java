@@ -1,13 +1,20 @@
 package vmft.engine.jit.platform;
 
-import com.sun.jna.Native;
-import com.sun.jna.NativeLibrary;
-import com.sun.jna.Pointer;
+import static vmft.linux.Libc.MAP_FIXED;
+import static vmft.linux.Libc.MAP_NORESERVE;
+import static vmft.linux.Libc.MAP_PRIVATE_ANONYMOUS;
+import static vmft.linux.Libc.MAP_SHARED;
+import static vmft.linux.Libc.PROT_EXEC;
+import static vmft.linux.Libc.PROT_READ;
+import static vmft.linux.Libc.PROT_WRITE;
+
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.Optional;
 import vmft.engine.EngineUnavailableException;
 import vmft.engine.LargeBuffer;
+import vmft.linux.Errno;
+import vmft.linux.Libc;
+import vmft.linux.Native;
 
 /**
  * Memory outside the Java heap, zeroed and allocated by the host on first use.
@@ -16,32 +23,17 @@ import vmft.engine.LargeBuffer;
  * @param address where generated code finds it; for code, where it runs
  */
 public record NativeMemory(ByteBuffer bytes, long address) {
-  private static final NativeLibrary C = NativeLibrary.getInstance("c");
-
-  private static final int READ = 1;
-  private static final int WRITE = 2;
-  private static final int EXECUTE = 4;
-  private static final int SHARED = 0x01;
-  private static final int FIXED = 0x10;
-  private static final int PRIVATE_ANONYMOUS = 0x22;
-  private static final int NO_RESERVE = 0x4000;
   private static final int DONT_NEED = 4;
   private static final int MOVE_AND_KEEP_ADDRESSES = 7;
-  private static final int OPEN_CLOSE_ON_EXEC = 0x8_0000;
   private static final int REMOVE = 9;
   private static final int HUGE_PAGES = 14;
   private static final int SMALL_PAGES = 15;
   private static final int COLLAPSE = 25;
-  private static final int CLOSE_ON_EXEC = 1;
-  private static final int NO_MEMORY = 12;
-  private static final int INVALID_ARGUMENT = 22;
-  private static final int TOO_MANY_FILES = 24;
-  private static final int FILE_TOO_LARGE = 27;
   private static final int NO_FILE = -1;
   public static final int HUGE_PAGE = 2 << 20;
 
   public static NativeMemory data(int size) {
-    return of(map(size, READ | WRITE), size);
+    return of(map(size, PROT_READ | PROT_WRITE), size);
   }
 
   public static NativeMemory huge(int size) {
@@ -66,13 +58,22 @@ public record NativeMemory(ByteBuffer bytes, long address) {
 
     /** Frees a part, and its page tables. */
     public Sparse zero(long offset, long length) {
-      mapAt(address + offset, length, READ, FIXED | PRIVATE_ANONYMOUS | NO_RESERVE, NO_FILE);
+      mapAt(
+          address + offset,
+          length,
+          PROT_READ,
+          MAP_FIXED | MAP_PRIVATE_ANONYMOUS | MAP_NORESERVE,
+          NO_FILE);
       return this;
     }
 
     public NativeMemory writable(long offset, int length, boolean inHugePages) {
       mapAt(
-          address + offset, length, READ | WRITE, FIXED | PRIVATE_ANONYMOUS | NO_RESERVE, NO_FILE);
+          address + offset,
+          length,
+          PROT_READ | PROT_WRITE,
+          MAP_FIXED | MAP_PRIVATE_ANONYMOUS | MAP_NORESERVE,
+          NO_FILE);
       advise(address + offset, length, inHugePages ? HUGE_PAGES : SMALL_PAGES);
       return NativeMemory.of(address + offset, length);
     }
@@ -84,7 +85,7 @@ public record NativeMemory(ByteBuffer bytes, long address) {
 
   /** Uses huge pages where the host has them, because TLB misses on the host are expensive. */
   private static long mapHuge(long size) {
-    long address = mapAligned(size, READ | WRITE);
+    long address = mapAligned(size, PROT_READ | PROT_WRITE);
     advise(address, size, HUGE_PAGES);
     return address;
   }
@@ -105,7 +106,7 @@ public record NativeMemory(ByteBuffer bytes, long address) {
   private static long mapFile(int file, long size, int protection) {
     long address = mapAligned(size, 0);
     try {
-      return mapAt(address, size, protection, FIXED | SHARED | NO_RESERVE, file);
+      return mapAt(address, size, protection, MAP_FIXED | MAP_SHARED | MAP_NORESERVE, file);
     } catch (EngineUnavailableException e) {
       unmap(address, size);
       throw e;
@@ -119,7 +120,7 @@ public record NativeMemory(ByteBuffer bytes, long address) {
    */
   public record Large(LargeBuffer bytes, long address, int file) {
     public static Large data(long size) {
-      return of(map(size, READ | WRITE), size, NO_FILE);
+      return of(map(size, PROT_READ | PROT_WRITE), size, NO_FILE);
     }
 
     public static Large huge(long size) {
@@ -132,17 +133,17 @@ public record NativeMemory(ByteBuffer bytes, long address) {
      */
     public static Large inFile(long size) {
       int file = createFile("vmft-ram", size);
-      if (file == NO_FILE) {
+      if (file < 0) {
         return huge(size);
       }
       Large memory;
       try {
-        memory = of(mapFile(file, size, READ | WRITE), size, file);
+        memory = of(mapFile(file, size, PROT_READ | PROT_WRITE), size, file);
       } catch (EngineUnavailableException e) {
         close(file);
         throw e;
       }
-      if (size < HUGE_PAGE || memory.allocate(0) || Native.getLastError() != INVALID_ARGUMENT) {
+      if (size < HUGE_PAGE || memory.collapse(0) != -Errno.EINVAL) {
         return memory;
       }
       memory.free();
@@ -150,7 +151,10 @@ public record NativeMemory(ByteBuffer bytes, long address) {
     }
 
     private static Large of(long address, long size, int file) {
-      return new Large(new LargeBuffer(size, new Pointer(address)::getByteBuffer), address, file);
+      return new Large(
+          new LargeBuffer(size, (offset, length) -> Native.at(address + offset, length)),
+          address,
+          file);
     }
 
     public boolean isFile() {
@@ -159,8 +163,13 @@ public record NativeMemory(ByteBuffer bytes, long address) {
 
     /** Makes a huge page of the file from this offset on. Returns whether the host has. */
     public boolean allocate(long offset) {
-      new Pointer(address).getByte(offset); // Linux refuses a range without any page
-      return advise(address + offset, Math.min(HUGE_PAGE, bytes.size() - offset), COLLAPSE);
+      return collapse(offset) == 0;
+    }
+
+    private long collapse(long offset) {
+      Native.touch(address + offset); // Linux refuses a range without any page
+      long length = Math.min(HUGE_PAGE, bytes.size() - offset);
+      return Libc.MADVISE.call(address + offset, length, COLLAPSE);
     }
 
     /** See {@link NativeMemory#discard}. */
@@ -170,7 +179,7 @@ public record NativeMemory(ByteBuffer bytes, long address) {
 
     public void discard(long offset, long length) {
       if (!advise(address + offset, length, isFile() ? REMOVE : DONT_NEED)) {
-        new Pointer(address).setMemory(offset, length, (byte) 0); // such as locked memory
+        Native.zero(address + offset, length); // such as locked memory
       }
     }
 
@@ -184,12 +193,12 @@ public record NativeMemory(ByteBuffer bytes, long address) {
       long size = bytes.size();
       long target;
       try {
-        target = isFile() ? mapFile(file, size, READ) : mapAligned(size, 0);
+        target = isFile() ? mapFile(file, size, PROT_READ) : mapAligned(size, 0);
       } catch (EngineUnavailableException e) {
         return Optional.empty();
       }
       Object[] move = {address, size, size, MOVE_AND_KEEP_ADDRESSES, target};
-      if (isFile() ? replaceFile() : C.getFunction("mremap").invokeLong(move) == target) {
+      if (isFile() ? replaceFile() : Libc.MREMAP.call(move) == target) {
         return Optional.of(of(target, size, NO_FILE));
       }
       unmap(target, size);
@@ -198,12 +207,17 @@ public record NativeMemory(ByteBuffer bytes, long address) {
 
     private boolean replaceFile() {
       int empty = createFile("vmft-ram", bytes.size());
-      if (empty != NO_FILE) {
-        C.getFunction("dup3").invokeInt(new Object[] {empty, file, OPEN_CLOSE_ON_EXEC});
+      if (empty >= 0) {
+        Libc.DUP3.call(empty, file, Libc.O_CLOEXEC);
         close(empty);
-        mapAt(address, bytes.size(), READ | WRITE, FIXED | SHARED | NO_RESERVE, file);
+        mapAt(
+            address,
+            bytes.size(),
+            PROT_READ | PROT_WRITE,
+            MAP_FIXED | MAP_SHARED | MAP_NORESERVE,
+            file);
       }
-      return empty != NO_FILE;
+      return empty >= 0;
     }
 
     public void discardFrom(long offset) {
@@ -222,22 +236,23 @@ public record NativeMemory(ByteBuffer bytes, long address) {
     }
   }
 
+  /** Returns the descriptor, or a negated errno. */
   private static int createFile(String name, long size) {
-    int file = C.getFunction("memfd_create").invokeInt(new Object[] {name, CLOSE_ON_EXEC});
-    if (file != NO_FILE && C.getFunction("ftruncate").invokeInt(new Object[] {file, size}) != 0) {
+    int file = (int) Libc.MEMFD_CREATE.call(name, Libc.MFD_CLOEXEC);
+    long sized = file < 0 ? 0 : Libc.FTRUNCATE.call(file, size);
+    if (sized < 0) {
       close(file);
-      return NO_FILE;
     }
-    return file;
+    return sized < 0 ? (int) sized : file;
   }
 
   private static void close(int file) {
-    C.getFunction("close").invokeInt(new Object[] {file});
+    Libc.CLOSE.call(file);
   }
 
   /** Whether programs may set the base of the segment gs: since Linux 5.9. */
   public static boolean hasSegmentBase() {
-    long capabilities = C.getFunction("getauxval").invokeLong(new Object[] {26L}); // AT_HWCAP2
+    long capabilities = Libc.GETAUXVAL.call(26L); // AT_HWCAP2
     return (capabilities & 2) != 0;
   }
 
@@ -247,13 +262,13 @@ public record NativeMemory(ByteBuffer bytes, long address) {
    */
   public static NativeMemory code(String name, int size) {
     int file = createFile(name, size);
-    if (file == NO_FILE) {
-      throw unavailable("create a memory file for code");
+    if (file < 0) {
+      throw unavailable("create a memory file for code", -file);
     }
     NativeMemory writable = null;
     try {
-      writable = of(mapFile(file, size, READ | WRITE), size);
-      return new NativeMemory(writable.bytes, mapFile(file, size, READ | EXECUTE));
+      writable = of(mapFile(file, size, PROT_READ | PROT_WRITE), size);
+      return new NativeMemory(writable.bytes, mapFile(file, size, PROT_READ | PROT_EXEC));
     } catch (EngineUnavailableException e) {
       if (writable != null) {
         writable.free();
@@ -269,36 +284,34 @@ public record NativeMemory(ByteBuffer bytes, long address) {
    * perf} uses a {@link PerfMap} only for memory without a file.
    */
   public static NativeMemory anonymousCode(int size) {
-    return of(mapAligned(size, READ | WRITE | EXECUTE), size);
+    return of(mapAligned(size, PROT_READ | PROT_WRITE | PROT_EXEC), size);
   }
 
   private static NativeMemory of(long address, int size) {
-    ByteBuffer bytes = new Pointer(address).getByteBuffer(0, size);
-    return new NativeMemory(bytes.order(ByteOrder.LITTLE_ENDIAN), address);
+    return new NativeMemory(Native.at(address, size), address);
   }
 
   private static long map(long size, int protection) {
     HostLimits.HERE.requireRoom(size, protection != 0);
-    return mapAt(0, size, protection, PRIVATE_ANONYMOUS | NO_RESERVE, NO_FILE);
+    return mapAt(0, size, protection, MAP_PRIVATE_ANONYMOUS | MAP_NORESERVE, NO_FILE);
   }
 
   private static long mapAt(long wanted, long size, int protection, int flags, int file) {
-    long address =
-        C.getFunction("mmap").invokeLong(new Object[] {wanted, size, protection, flags, file, 0L});
-    if (address == -1) {
-      throw unavailable((protection & EXECUTE) != 0 ? "map executable memory" : "map memory");
+    long address = Libc.MMAP.call(wanted, size, protection, flags, file, 0L);
+    if (address < 0) {
+      throw unavailable(
+          (protection & PROT_EXEC) != 0 ? "map executable memory" : "map memory", (int) -address);
     }
     return address;
   }
 
-  private static EngineUnavailableException unavailable(String what) {
-    int error = Native.getLastError();
+  private static EngineUnavailableException unavailable(String what, int error) {
     return new EngineUnavailableException(
         switch (error) {
-          case NO_MEMORY -> HostLimits.HERE.explain("cannot " + what);
-          case TOO_MANY_FILES ->
+          case Errno.ENOMEM -> HostLimits.HERE.explain("cannot " + what);
+          case Errno.EMFILE ->
               "engine jit: cannot %s: too many open files; raise 'ulimit -n'".formatted(what);
-          case FILE_TOO_LARGE ->
+          case Errno.EFBIG ->
               "engine jit: cannot %s: file too large; lift 'ulimit -f'".formatted(what);
           default ->
               "engine jit: cannot %s (error %d); use --engine interpreter".formatted(what, error);
@@ -306,11 +319,11 @@ public record NativeMemory(ByteBuffer bytes, long address) {
   }
 
   private static void unmap(long address, long size) {
-    C.getFunction("munmap").invokeInt(new Object[] {new Pointer(address), size});
+    Libc.MUNMAP.call(address, size);
   }
 
   private static boolean advise(long address, long size, int advice) {
-    return C.getFunction("madvise").invokeInt(new Object[] {address, size, advice}) == 0;
+    return Libc.MADVISE.call(address, size, advice) == 0;
   }
 
   /**
@@ -332,7 +345,7 @@ public record NativeMemory(ByteBuffer bytes, long address) {
   }
 
   private long writableAddress() {
-    return Pointer.nativeValue(Native.getDirectBufferPointer(bytes));
+    return Native.addressOf(bytes);
   }
 
   /** Unmaps the memory. Nothing may use it afterwards. */

@@ -89,7 +89,7 @@ class HostMmuTest {
 
     @Override
     synchronized boolean succeeded(long result) {
-      assertThat(result).isNotEqualTo(-1);
+      assertThat(result).isNotNegative();
       assertThat(mappings()).isLessThanOrEqualTo(budget);
       peak = Math.max(peak, mappings());
       if (random.nextInt(16) == 0) {

@@ -7,18 +7,16 @@ import java.util.Optional;
 import java.util.function.Function;
 import vmft.core.DurableFile;
 import vmft.core.MachineId;
-import vmft.core.Program;
 import vmft.core.Term;
 import vmft.core.VmftException;
 import vmft.device.disk.RemoteDisk;
 import vmft.host.files.Blueprints;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.Neighbours;
-import vmft.host.loops.ClusterClient;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
-import vmft.host.records.Reach;
 import vmft.host.volume.VolumeFiles;
+import vmft.host.volume.VolumeQuestion;
 import vmft.image.GuestFiles;
 import vmft.log.MachineIdentity;
 import vmft.machine.Machine;
@@ -35,7 +33,6 @@ import vmft.run.Ports;
 import vmft.run.PreparedMachine;
 import vmft.run.RemoteDiskArgument;
 import vmft.run.Volume;
-import vmft.run.VolumeJoin;
 import vmft.snapshot.Checkpoint;
 import vmft.store.ImageIdentity;
 import vmft.store.SnapshotFile;
@@ -75,7 +72,11 @@ record MachineAssembly(
   PreparedMachine booting(Optional<Copy> copy) throws IOException {
     Disk disk = open(copy);
     return closingOnFailure(
-        disk, () -> prepare(inFolder(Blueprints.offer(blueprint, id, disk.kind)), disk));
+        disk,
+        () -> {
+          OfferedMachine offered = inFolder(Blueprints.offer(blueprint, id, disk.kind));
+          return prepare(offered, offered.create(), disk);
+        });
   }
 
   /** A machine that continues from a snapshot. */
@@ -119,10 +120,7 @@ record MachineAssembly(
           disk,
           () -> {
             requireSameSize(offered.offer(), disk);
-            PreparedMachine prepared =
-                offered
-                    .prepare(machine, Blueprints.services(blueprint, disk.uri), disk.attachment)
-                    .in(new Term(id, 1));
+            PreparedMachine prepared = prepare(offered, machine, disk);
             return prepared.at(restore.apply(prepared));
           });
     } catch (IOException | RuntimeException e) {
@@ -144,9 +142,9 @@ record MachineAssembly(
     return OfferedMachine.inFolder(offer, folder.guest(blueprint), tls());
   }
 
-  private PreparedMachine prepare(OfferedMachine offered, Disk disk) {
+  private PreparedMachine prepare(OfferedMachine offered, Machine machine, Disk disk) {
     return offered
-        .prepare(Blueprints.services(blueprint, disk.uri), disk.attachment)
+        .prepare(machine, Blueprints.services(blueprint, disk.uri), disk.attachment)
         .in(new Term(id, 1));
   }
 
@@ -186,7 +184,7 @@ record MachineAssembly(
   PreparedMachine joining(OfferedMachine offered, Optional<Copy> copy, Clearance clearance)
       throws IOException {
     Disk disk = copyOf(offered, copy, clearance);
-    return closingOnFailure(disk, () -> prepare(offered, disk));
+    return closingOnFailure(disk, () -> prepare(offered, offered.toRestore(), disk));
   }
 
   private Disk copyOf(OfferedMachine offered, Optional<Copy> copy, Clearance clearance)
@@ -220,13 +218,8 @@ record MachineAssembly(
     return neighbours.volume(MachineId.displayName(id.name()), folder.volume(blueprint, copy.id()));
   }
 
-  private VolumeJoin.Live volumeOf(OfferedMachine offered) throws IOException {
-    Reach reach = OfferedMachine.status(offered.live(), tls(), ClusterClient.PATIENCE).reach();
-    return new VolumeJoin.Live(
-        offered.offer().diskFor(offered.live(), Program.named("./vmft certs")),
-        Optional.ofNullable(reach)
-            .map(Reach::volume)
-            .map(it -> Orders.aboutVolume(offered.live(), tls(), id, MachineOffer.SILENCE)));
+  private VolumeQuestion.Asker volumeOf(OfferedMachine offered) {
+    return Orders.aboutVolume(offered.live(), tls(), id, MachineOffer.SILENCE);
   }
 
   RemoteDiskArgument ownServer() {

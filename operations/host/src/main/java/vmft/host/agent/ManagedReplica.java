@@ -35,6 +35,7 @@ import vmft.host.records.Copy;
 import vmft.host.records.Obstacle;
 import vmft.host.records.Reach;
 import vmft.host.records.Setting;
+import vmft.linux.LateProfiling;
 import vmft.log.LogEntry;
 import vmft.net.gateway.GuestAddress;
 import vmft.net.netty.GatewayClient;
@@ -66,6 +67,9 @@ import vmft.trace.TraceHeader;
 
 /** Builds and runs the real replica of a {@link ReplicaLifecycle}, on a thread outside the loop. */
 final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader {
+  /** After a start, the guest's code is translated for this long, which is not worth C2's time. */
+  private static final Duration FIRST_CLIENTS = Duration.ofSeconds(3);
+
   private final ThreadLoop loop;
   private final Neighbours neighbours;
   private final Hosts hosts;
@@ -136,6 +140,14 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   public Optional<Watchdog.Cure> cure() {
     return Optional.of(
         blueprint.get(Setting.KEEP_DEAD).isPresent() ? Watchdog.Cure.KEEP : Watchdog.Cure.RESET);
+  }
+
+  @Override
+  public void reportBootsTo(Runnable listener) {
+    prepared.machine().onBoot(listener);
+    if (lifecycle.holder().booted()) {
+      listener.run();
+    }
   }
 
   @Override
@@ -407,7 +419,15 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
             folder.guest(blueprint), blueprint.settings().get(Setting.GUEST), tls, deliveries);
     with.control().onStock(receiver);
     with.control().onLook(() -> loop.after(Duration.ZERO, lifecycle::onNews));
-    replica.onChange(() -> loop.after(Duration.ZERO, lifecycle::onChange));
+    replica.onChange(() ->
+        loop.after(
+            Duration.ZERO,
+            () -> {
+              if (replica.status().isProtected()) {
+                loop.after(FIRST_CLIENTS, LateProfiling::end);
+              }
+              lifecycle.onChange();
+            }));
     LocalReplica handle =
         new ReplicaHandle(loop, folder, lifecycle, replica, with, cable, receiver);
     loop.after(Duration.ZERO, () -> lifecycle.onStarted(handle));

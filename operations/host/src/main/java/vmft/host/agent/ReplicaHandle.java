@@ -21,6 +21,7 @@ import vmft.host.loops.Promise;
 import vmft.host.loops.ReplicaLifecycle;
 import vmft.host.records.Fleet;
 import vmft.image.GuestFiles;
+import vmft.mail.ServicesReport;
 import vmft.net.netty.GatewayClient;
 import vmft.replay.MachineSnapshot;
 import vmft.replica.Durability;
@@ -83,6 +84,11 @@ final class ReplicaHandle implements LocalReplica {
   @Override
   public void markDisk(long term) throws IOException {
     with.prepared().disk().onCurrentIn(term);
+  }
+
+  @Override
+  public Optional<ServicesReport.Version> release() {
+    return with.control().services().filter(it -> !it.isStale()).map(ServicesReport::version);
   }
 
   @Override

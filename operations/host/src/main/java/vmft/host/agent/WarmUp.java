@@ -6,15 +6,19 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import vmft.control.Registry;
+import vmft.control.ReplicaReport;
 import vmft.core.VmftException;
 import vmft.host.files.Blueprints;
 import vmft.host.files.MachineFolder;
 import vmft.host.records.Blueprint;
 import vmft.image.GuestFiles;
 import vmft.image.GuestImage;
+import vmft.json.Json;
+import vmft.machine.Architecture;
 import vmft.machine.Machine;
 import vmft.machine.MachineConfig;
 import vmft.protocol.ProtocolSettings;
+import vmft.run.MachineOffer;
 import vmft.run.Rehearsal;
 import vmft.run.TakeoverRehearsal;
 import vmft.setup.Engine;
@@ -32,6 +36,14 @@ public final class WarmUp {
           .withBootArguments("console=ttyS0 no4lvl nokaslr cryptomgr.notests=1 rdinit=/bin/sh");
 
   private WarmUp() {}
+
+  /** Does what any replica of such a machine would begin with, and nothing more. */
+  public static void prepareFor(Architecture architecture) {
+    var _ = Engine.obstacleTo(architecture);
+    var _ = Json.MAPPER.readerFor(ReplicaReport.class);
+    var _ = Json.MAPPER.writerFor(ReplicaReport.class);
+    var _ = Json.MAPPER.readerFor(MachineOffer.class);
+  }
 
   public static void run(Registry registry, ProtocolSettings settings)
       throws IOException, InterruptedException {

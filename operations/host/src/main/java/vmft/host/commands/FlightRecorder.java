@@ -204,12 +204,14 @@ public final class FlightRecorder {
           } finally {
             Files.deleteIfExists(unfinished);
           }
-          return Program.named("Saved %s as it was at %s%s. To start a copy: ./vmft run --from %s")
+          return Program.named(
+                  "Saved %s as it was at %s%s. To start a copy: ./vmft run --from %s%s")
               .formatted(
                   name,
                   clock(cut.millis()),
                   volume.isEmpty() ? "" : ", with its volume in " + image,
-                  file);
+                  file,
+                  volume.isEmpty() ? "" : " --discard-writes");
         });
   }
 

@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import vmft.control.Registry;
-import vmft.control.SingleSwitches;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.UserFolders;
@@ -19,7 +18,6 @@ import vmft.host.decisions.Change;
 import vmft.host.decisions.UpRequest;
 import vmft.host.files.Blueprints;
 import vmft.host.files.MachineFolder;
-import vmft.host.loops.ClusterClient;
 import vmft.host.loops.LoopContext;
 import vmft.host.loops.MachineCommand;
 import vmft.host.loops.Observation;
@@ -27,6 +25,7 @@ import vmft.host.loops.Promise;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Inventory;
+import vmft.host.records.Records;
 import vmft.image.GuestFiles;
 import vmft.run.MachineOffer;
 import vmft.run.RemoteDiskArgument;
@@ -124,22 +123,24 @@ public record Operator(Registry registry, String name, Consumer<String> log) {
     }
 
     @Override
-    public Optional<Blueprint> ofOlderRelease(Observation seen) throws IOException {
-      Optional<MachineOffer> offer =
-          seen.holder().isPresent()
-              ? Optional.of(
-                  MachineOffer.ask(
-                      seen.machine().holder().address().orElseThrow(),
-                      registry.tls(),
-                      ClusterClient.PATIENCE))
-              : formerOffer(registry.hosts().machine(name));
+    public Optional<Blueprint> ofOlderRelease() throws IOException {
+      Optional<MachineOffer> offer = formerOffer(registry.hosts().machine(name));
       try {
         return offer.isEmpty()
             ? Optional.empty()
-            : Optional.of(Blueprints.of(offer.get(), SingleSwitches.portsOf(registry, name)));
+            : Optional.of(Blueprints.of(offer.get(), formerPorts()));
       } catch (IllegalArgumentException e) {
         throw new IOException("cannot register %s: %s".formatted(name, e.getMessage()), e);
       }
+    }
+
+    /** The ports that the machine's former switch has published, separated by blanks. */
+    private String formerPorts() throws IOException {
+      String key = registry.hosts().machine("publish/" + name).name();
+      return registry.read(new Records.Range(key, key + "~")).stream()
+          .map(it -> it.claim().claimant().replaceFirst("\\S* ?", "")) // the author comes first
+          .findFirst()
+          .orElse("");
     }
 
     @Override

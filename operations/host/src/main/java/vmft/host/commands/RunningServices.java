@@ -5,13 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.core.Failure;
@@ -23,18 +20,22 @@ import vmft.host.decisions.Change;
 import vmft.host.loops.ClusterClient;
 import vmft.host.loops.Notes;
 import vmft.host.records.Blueprint;
+import vmft.host.records.BootWish;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Setting;
 import vmft.mail.GuestCommand;
-import vmft.mail.GuestVersions;
+import vmft.mail.GuestReleases;
+import vmft.mail.Releases;
 import vmft.mail.ServicesReport;
 import vmft.net.Publication;
 import vmft.run.OfferedMachine;
 
 /**
- * Updates the services of a running machine without a boot. The guest keeps the wished version on
- * its volume and moves its containers there, so this class only begins that, and watches.
+ * Gives a running machine a release. The guest keeps it on its volume and moves its containers
+ * there, and the hosts follow with the ports. So a command only begins that; see {@link
+ * UpdateWatch}.
  *
  * @param blueprint of the machine before the update
  * @param state of its guest then
@@ -44,57 +45,88 @@ public record RunningServices(
     Registry registry,
     String name,
     Blueprint blueprint,
-    GuestVersions.State state,
+    GuestReleases.State state,
     Consumer<String> progress) {
-  /** The time in which a replica has to take over, or a guest has to boot. */
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(60);
+  /** The time in which a replica has to take over, or to start. */
+  private static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(60);
 
-  /** The time limit for each service. The first start of a database can take minutes. */
-  private static final Duration SERVICE_TIMEOUT = Duration.ofMinutes(10);
+  /** A guest that is only slow has not failed, and one that hangs is reset earlier. */
+  static final Duration GUEST_TIMEOUT = Duration.ofMinutes(10);
 
-  private static final long POLL_MILLIS = 100;
+  private static final Duration POLL = Duration.ofMillis(100);
+
+  /** What a release changes in the description of its machine. */
+  public record Looks(Optional<String> ports, Optional<String> images) {
+    public Blueprint of(Blueprint machine) {
+      Blueprint next = images.map(it -> machine.with(Setting.SERVICES, it)).orElse(machine);
+      return ports
+          .filter(_ -> machine.usesGateways())
+          .map(it -> next.with(Setting.PUBLISH, it))
+          .orElse(next);
+    }
+  }
 
   /**
-   * Connects to a machine's services. Returns empty unless it runs a guest that takes updates.
+   * Connects to a machine's services. Returns empty if no replica answers, or its guest takes no
+   * updates.
    *
-   * @param waits whether to wait for a replica or a guest that does not answer yet
+   * @param waits whether to wait for a replica
+   * @throws VmftException if the guest is dead or silent
    */
   public static Optional<RunningServices> of(
       Registry registry, String name, boolean waits, Consumer<String> progress)
       throws IOException, InterruptedException {
     Notes notes = new Notes(System::nanoTime, progress);
-    for (long end = System.nanoTime() + ANSWER_TIMEOUT.toNanos(); ; pause()) {
+    for (long began = System.nanoTime(), answered = began; ; Thread.sleep(POLL)) {
       MachineRecord machine = registry.readMachine(name);
-      if (!machine.hasReplica()
+      boolean starts =
+          machine.isDetached()
+              && (machine.state() == MachineState.BOOTING || machine.state() == MachineState.SAVED);
+      if (!(machine.hasReplica() || starts)
           || !machine.has(Blueprint::hasServices)
           || !machine.isWanted(Wanted.RUNNING)) {
         return Optional.empty();
       }
       Optional<ReplicaReport> live = ask(registry, machine);
-      if (waits && live.filter(ReplicaReport::keepsDeadGuest).isPresent()) {
+      if (live.filter(ReplicaReport::keepsDeadGuest).isPresent()) {
         throw new VmftException(
             Failure.UNREACHABLE,
             "%s is unchanged: %s".formatted(name, live.get().death().sentence()));
       }
-      Optional<ServicesReport> report = live.map(ReplicaReport::services);
-      if (report.filter(it -> it.version() != null && !it.isStale()).isPresent()) {
-        GuestVersions.State state = new GuestVersions(new ListedRoute(registry, name)).describe();
-        return Optional.of(
-            new RunningServices(
-                registry, name, machine.blueprint().orElseThrow(), state, progress));
+      Optional<ServicesReport> report =
+          live.map(ReplicaReport::services).filter(it -> !it.isStale());
+      if (report.isPresent()) {
+        return report.get().version() == null
+            ? Optional.empty()
+            : Optional.of(
+                new RunningServices(
+                    registry,
+                    name,
+                    machine.blueprint().orElseThrow(),
+                    new GuestReleases(new ListedRoute(registry, name)).describe(),
+                    progress));
       }
-      if (report.isPresent() || !waits || System.nanoTime() - end > 0) {
+      answered = live.isPresent() ? System.nanoTime() : answered;
+      if (live.isEmpty() && (!waits || System.nanoTime() - answered > REPLICA_TIMEOUT.toNanos())) {
         return Optional.empty();
+      } else if (System.nanoTime() - began > GUEST_TIMEOUT.toNanos()) {
+        throw new VmftException(
+            Failure.UNREACHABLE,
+            Program.named(
+                    "%s is unchanged: its guest does not answer; to reset it: ./vmft restart %1$s --hard")
+                .formatted(name));
       }
       notes.onceItLasts(
           "WAITING for %s: %s"
               .formatted(
                   name,
-                  live.isEmpty() ? "its live replica does not answer" : "its guest is booting"));
+                  live.isEmpty() && !starts
+                      ? "its live replica does not answer"
+                      : "its guest is booting"));
     }
   }
 
-  private static Optional<ReplicaReport> ask(Registry registry, MachineRecord machine) {
+  static Optional<ReplicaReport> ask(Registry registry, MachineRecord machine) {
     try {
       return machine.holder().address().isEmpty()
           ? Optional.empty()
@@ -107,10 +139,6 @@ public record RunningServices(
     }
   }
 
-  private static void pause() throws InterruptedException {
-    TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-  }
-
   /** Whether the guest of a machine is dead, so that its services cannot end. */
   static boolean hasDeadGuest(Registry registry, String name) throws IOException {
     return ask(registry, registry.readMachine(name))
@@ -118,168 +146,64 @@ public record RunningServices(
         .isPresent();
   }
 
-  public GuestVersions guest() {
-    return new GuestVersions(new ListedRoute(registry, name));
+  public GuestReleases guest() {
+    return new GuestReleases(new ListedRoute(registry, name));
   }
 
-  /**
-   * Publishes the new ports, and hands the guest a version whose parts it has.
-   *
-   * @param tar that version; empty for the previous one
-   * @param next the machine with its images and ports
-   */
-  public void begin(Optional<byte[]> tar, Blueprint next) throws IOException, InterruptedException {
-    List<Publication> ports = new ArrayList<>(blueprint.ports());
-    next.ports().stream()
-        .filter(it -> blueprint.ports().stream().noneMatch(it::overlaps))
-        .forEach(ports::add);
-    String both = ports.stream().map(Object::toString).collect(Collectors.joining(" "));
-    describe(ports.isEmpty() ? blueprint : blueprint.with(Setting.PUBLISH, both));
+  /** The number that the next release gets. */
+  public long nextNumber() {
+    return state.version() + 1;
+  }
+
+  /** Tells the hosts what to describe once a release works, and lets the guest move to it. */
+  public void begin(GuestReleases.Next release, Looks looks)
+      throws IOException, InterruptedException {
+    Blueprint next = looks.of(blueprint);
+    new Operator(registry, name, progress)
+        .change(seen -> Change.announce(seen.fleet(), seen.machine(), next, nextNumber()));
+    try {
+      guest().guardFiles(state, release instanceof GuestReleases.Next.Kept).forEach(progress);
+      hand(release, next, Optional.empty());
+    } catch (GuestCommand.Refused e) {
+      if (guest().describe().version() == state.version()) { // else another update owns the ports
+        describe(new Looks(Optional.empty(), Optional.empty()));
+      }
+      throw e;
+    }
+  }
+
+  /** Leaves a release on the volume. It changes nothing until a boot has this wish. */
+  public void stage(GuestReleases.Next release, Looks looks, BootWish wish)
+      throws IOException, InterruptedException {
+    hand(release, looks.of(blueprint), Optional.of(wish));
+  }
+
+  private void hand(GuestReleases.Next release, Blueprint next, Optional<BootWish> wish)
+      throws IOException, InterruptedException {
     List<Integer> targets =
         next.ports().stream()
             .filter(it -> it.protocol() == Publication.Protocol.TCP)
             .map(Publication::guestPort)
             .distinct()
             .toList();
-    try {
-      guest()
-          .begin(tar, state.version(), seal(blueprint.get(Setting.PUBLISH).orElse("")), targets)
-          .forEach(progress);
-    } catch (GuestCommand.Refused e) {
-      if (guest().describe().version() == state.version()) { // else another update owns the ports
-        describe(blueprint);
-      }
-      throw e;
-    }
+    String note =
+        seal(
+            blueprint.get(Setting.PUBLISH).orElse("")
+                + "\n"
+                + blueprint.get(Setting.SERVICES).orElseThrow());
+    guest().begin(release, state.version(), note, targets, wish).forEach(progress);
   }
 
-  /** Changes the published ports and the names of the images. */
-  public void describe(Blueprint next) throws InterruptedException {
-    new Operator(registry, name, progress)
-        .change(seen -> Change.update(seen.fleet(), seen.machine(), next));
+  /** Describes the release that runs. */
+  public void describe(Looks looks) throws InterruptedException {
+    new UpdateWatch(registry, name, progress).describe(looks);
   }
 
-  /**
-   * Waits until the update that has begun is over, and lets the description follow it.
-   *
-   * @throws VmftException if it has failed
-   */
-  public void finish(Blueprint next) throws IOException, InterruptedException {
-    ServicesReport report = awaitEnd();
-    ServicesReport.Version version = report.version();
-    boolean isLatest = version.number() == state.version() + 1;
-    if (isLatest && !version.images().isEmpty()) {
-      Blueprint present = registry.readMachine(name).blueprint().orElseThrow();
-      describe(
-          (version.failure() == null ? next : present)
-              .with(Setting.SERVICES, version.imageNames()));
-    }
-    report.warnings().forEach(it -> progress.accept("WARNING: %s: %s".formatted(name, it)));
-    if (!isLatest) {
-      throw new VmftException(
-          Failure.FAILED, "another command has updated %s meanwhile".formatted(name));
-    } else if (version.failure() != null) {
-      showFailedOutput();
-      String back =
-          report.problem().isPresent()
-              ? Program.named(". To return to the previous version: ./vmft rollback ") + name
-              : "";
-      throw new VmftException(
-          Failure.FAILED,
-          "the update of %s has failed: %s%s".formatted(name, version.failure(), back));
-    } else if (report.problem().isPresent()) {
-      throw new VmftException(
-          Failure.FAILED,
-          Program.named("%s is updated, but %s. To see why: ./vmft logs %1$s")
-              .formatted(name, report.problem().get()));
-    }
-  }
-
-  private ServicesReport awaitEnd() throws InterruptedException {
-    Notes notes = new Notes(System::nanoTime, progress);
-    String last = "";
-    for (long end = 0; ; pause()) {
-      Optional<ServicesReport> report = look();
-      Optional<String> obstacle =
-          report.isEmpty() ? Optional.of("its guest does not answer") : obstacle(report.get());
-      if (obstacle.isEmpty()) {
-        return report.orElseThrow();
-      }
-      if (!obstacle.get().equals(last)) {
-        last = obstacle.get();
-        end = System.nanoTime() + SERVICE_TIMEOUT.toNanos();
-      } else if (System.nanoTime() - end > 0) {
-        throw unfinished(last);
-      }
-      notes.onceItLasts("WAITING for %s: %s".formatted(name, last));
-    }
-  }
-
-  /** Returns the guest's report, or empty unless it has reported the new version lately. */
-  private Optional<ServicesReport> look() {
-    try {
-      MachineRecord machine = registry.readMachine(name);
-      if (!machine.isWanted(Wanted.RUNNING)) {
-        throw unfinished("it has been stopped");
-      }
-      return ask(registry, machine)
-          .map(ReplicaReport::services)
-          .filter(it ->
-              !it.isStale() && it.version() != null && it.version().number() > state.version());
-    } catch (IOException e) {
-      return Optional.empty(); // the hosts may be electing
-    }
-  }
-
-  private static Optional<String> obstacle(ServicesReport report) {
-    ServicesReport.Version version = report.version();
-    if (version.updating() != null) {
-      return version.sentence();
-    }
-    return version.failure() != null || report.problem().isPresent()
-        ? Optional.empty()
-        : report.pending();
-  }
-
-  private VmftException unfinished(String why) {
-    return new VmftException(
-        Failure.FAILED,
-        Program.named(
-                "the update of %s is unfinished: %s. It continues by itself; see ./vmft status %1$s")
-            .formatted(name, why));
-  }
-
-  private void showFailedOutput() throws InterruptedException {
-    try {
-      List<String> lines = guest().failedOutput();
-      progress.accept(
-          lines.isEmpty()
-              ? "The new container has printed nothing."
-              : "The last output of the new container:");
-      lines.forEach(it -> progress.accept("  " + it));
-    } catch (IOException e) {
-      // no container has failed since the last boot
-    }
-  }
-
-  /** Returns to the previous version, with its ports. False if the guest has none. */
-  public boolean rollBack() throws IOException, InterruptedException {
-    guest().guardFiles(state, true).forEach(progress);
-    if (state.previous().isEmpty()) {
-      return false;
-    }
-    Blueprint next =
-        unseal(state.previous().get())
-            .filter(it -> !it.isEmpty())
-            .map(it -> blueprint.with(Setting.PUBLISH, it))
-            .orElse(blueprint);
-    progress.accept(
-        state.digest().isPresent()
-            ? "Undoing the last update of the services. Options of the machine, such as --memory, stay."
-            : "Undoing the last update, which has failed or is incomplete.");
-    begin(Optional.empty(), next);
-    finish(next);
-    return true;
+  /** Returns how the machine was described while it had a kept release, as far as that is known. */
+  public Looks looksOf(Releases.Entry release) {
+    List<String> lines = unseal(release.note()).stream().flatMap(String::lines).toList();
+    return new Looks(
+        lines.stream().findFirst().filter(it -> !it.isEmpty()), lines.stream().skip(1).findFirst());
   }
 
   /** Makes a word that the guest can keep, but cannot forge. */

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -24,14 +25,16 @@ import vmft.host.decisions.UpRequest;
 import vmft.host.files.Blueprints;
 import vmft.host.files.Delivery;
 import vmft.host.files.MachineFolder;
-import vmft.host.loops.MachineCommand;
 import vmft.host.loops.Promise;
 import vmft.host.loops.ServiceCommand;
 import vmft.host.records.Blueprint;
-import vmft.host.records.Fleet;
+import vmft.host.records.BootWish;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
+import vmft.host.records.Setting;
 import vmft.mail.GuestCommand;
+import vmft.mail.GuestReleases;
 import vmft.mail.ServicesReport;
 import vmft.mail.StartWatch;
 import vmft.net.Publication;
@@ -40,7 +43,7 @@ import vmft.run.Orders;
 import vmft.tls.Hosts;
 
 /**
- * Runs a {@link ServiceCommand} on this host, and keeps the versions for {@code vmft rollback}.
+ * Runs a {@link ServiceCommand} on this host.
  *
  * @param progress receives lines for the operator
  */
@@ -131,12 +134,53 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
   /**
    * See {@link ServiceCommand#awaitServices}. Then it waits for their published ports.
    *
+   * @param isUpdate whether this command has brought the release
    * @throws VmftException if a service fails
    */
   public void awaitServices(boolean isUpdate) throws IOException, InterruptedException {
+    awaitServices(isUpdate, ServiceCommand.SETTLED);
+  }
+
+  /**
+   * Waits for a guest that boots. After a reset, only the new boot answers, and it reports first.
+   */
+  public void awaitGuest() throws IOException, InterruptedException {
+    for (long end = System.nanoTime() + RunningServices.GUEST_TIMEOUT.toNanos(); ; ) {
+      try {
+        var _ = GuestCommand.output(new ListedRoute(registry, name), List.of("machine", "true"));
+        return;
+      } catch (IOException e) {
+        if (System.nanoTime() - end > 0 || RunningServices.hasDeadGuest(registry, name)) {
+          throw e;
+        }
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      }
+    }
+  }
+
+  /** Checks services that have started earlier, so that their state says all. */
+  public void checkServices() throws IOException, InterruptedException {
+    awaitServices(false, Duration.ZERO);
+  }
+
+  private void awaitServices(boolean isUpdate, Duration settled)
+      throws IOException, InterruptedException {
     long began = System.nanoTime();
-    ServiceCommand.Started started = awaitStart(isUpdate);
-    List<String> closed = closedPorts(started);
+    ServiceCommand.Started started = awaitStart(settled);
+    UpdateWatch watch = new UpdateWatch(registry, name, progress);
+    if (started.report().filter(ServicesReport::isHeld).isPresent()) {
+      new GuestReleases(new ListedRoute(registry, name)).resume();
+    }
+    Optional<ServicesReport.Version> release = started.report().map(ServicesReport::version);
+    if (isUpdate && release.filter(it -> it.number() > 0).isPresent()) {
+      watch.requireSuccess(watch.awaitEnd(0));
+      started = awaitStart(Duration.ZERO);
+    } else if (started.problem().isEmpty() && release.isPresent()) {
+      boolean wasHeld = started.report().orElseThrow().isHeld();
+      ServicesReport report = watch.awaitEnd(0);
+      started = wasHeld || report.problem().isPresent() ? awaitStart(settled) : started;
+    }
+    List<String> closed = settled.isZero() ? List.of() : closedPorts(started);
     if (!closed.isEmpty()) {
       progress.accept(
           "WAITING for %s: no service listens at port %s yet"
@@ -145,7 +189,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     for (long end = System.nanoTime() + PORTS_TIMEOUT.toNanos();
         !closed.isEmpty() && System.nanoTime() - end < 0; ) {
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-      started = awaitStart(isUpdate); // a service may fail meanwhile
+      started = awaitStart(settled); // a service may fail meanwhile
       closed = closedPorts(started);
     }
     List<String> warnings =
@@ -158,16 +202,22 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     }
     warnings.forEach(it -> progress.accept("WARNING: %s: %s".formatted(name, it)));
     if (started.problem().isPresent()) {
-      throw failure(started.problem().get(), started.machine(), isUpdate);
+      if (isUpdate && release.isPresent() && !RunningServices.hasDeadGuest(registry, name)) {
+        watch.showFailedOutput();
+      }
+      throw new VmftException(
+          Failure.FAILED,
+          Program.named("%s has started, but %s. To see why: ./vmft logs %1$s")
+              .formatted(name, started.problem().get()));
     }
     if (started.machine().has(Blueprint::hasServices)) {
       noteTime("has started its services after another", began);
     }
   }
 
-  private ServiceCommand.Started awaitStart(boolean isUpdate)
+  private ServiceCommand.Started awaitStart(Duration settled)
       throws IOException, InterruptedException {
-    return run(Operator.Sources.NONE, it -> it.awaitServices(isUpdate, this::awaitSteady));
+    return run(Operator.Sources.NONE, it -> it.awaitServices(settled, this::awaitSteady));
   }
 
   /**
@@ -219,115 +269,77 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
   private <T> T run(Operator.Sources sources, Function<ServiceCommand, Promise<T>> verb)
       throws IOException, InterruptedException {
     Operator operator = new Operator(registry, name, progress);
-    LocalGuests guests = new LocalGuests(registry, name, sources);
+    LocalGuests guests = new LocalGuests(registry, name, sources, progress);
     return RemoteCluster.run(
         registry,
         progress,
         it -> verb.apply(new ServiceCommand(operator.command(it, sources), guests)));
   }
 
-  private VmftException failure(String why, MachineRecord machine, boolean isUpdate)
-      throws IOException {
-    ServiceVersions versions = versions(machine.blueprint().orElseThrow());
-    String back = "";
-    if (isUpdate && versions.previous().isPresent()) {
+  /**
+   * Makes the machine's description fit a request, with a boot if that is needed.
+   *
+   * @return whether the machine boots with the release of the request's guest
+   */
+  public boolean up(UpRequest request, Operator.Sources sources)
+      throws IOException, InterruptedException {
+    UpRequest next = makeWayFor(request, sources);
+    new Operator(registry, name, progress).up(next, sources, !next.detach());
+    Optional<BootWish> own = request.guest().flatMap(BootWish::of);
+    return own.isPresent()
+        && own.equals(registry.readMachine(name).blueprint().flatMap(BootWish::of));
+  }
+
+  /**
+   * Lets a stopped machine answer, because only its guest reads its volume. One that is off boots
+   * without its services, and a saved one continues.
+   *
+   * @param settings what else the command changes
+   * @param givesUpRun whether a machine that seems to run boots, too
+   */
+  public void wake(UpRequest settings, boolean givesUpRun)
+      throws IOException, InterruptedException {
+    MachineRecord machine = registry.readMachine(name);
+    if (machine.isOff() || givesUpRun) {
+      progress.accept("%s boots without its services, to read its releases.".formatted(name));
+      String wish = BootWish.held(MachineFolder.newId()).word();
+      var _ = up(settings.with(Setting.WISH, wish).booting(Set.of()), Operator.Sources.NONE);
+    } else if (machine.state() == MachineState.SAVED) {
+      progress.accept("%s is saved with its memory, so it continues first.".formatted(name));
+      var _ = up(settings, Operator.Sources.NONE);
+    }
+  }
+
+  /** Stops a machine again that {@link #wake} has booted in vain. Returns whether it is off. */
+  public boolean stopAgain() throws IOException, InterruptedException {
+    boolean isOff = powerOff();
+    if (isOff) {
+      new Operator(registry, name, progress)
+          .change(seen -> Change.stop(seen.fleet(), seen.machine(), false));
+    }
+    return isOff;
+  }
+
+  /** Boots the machine with a release that its guest has been given for a wish. */
+  public void boot(BootWish wish) throws IOException, InterruptedException {
+    var _ = up(UpRequest.DETACHED.with(Setting.WISH, wish.word()), Operator.Sources.NONE);
+  }
+
+  private record LocalGuests(
+      Registry registry, String name, Operator.Sources sources, Consumer<String> progress)
+      implements ServiceCommand.Guests {
+    @Override
+    public void keepReleases(Blueprint old) throws InterruptedException {
       try {
-        versions.forgetPresent();
+        new GuestReleases(new ListedRoute(registry, name))
+            .keepOwnParts(old.architecture())
+            .forEach(it -> progress.accept("WARNING: %s: %s".formatted(name, it)));
       } catch (IOException e) {
         progress.accept(
-            Program.named("WARNING: a second ./vmft rollback would return to this version: ")
-                + e.getMessage());
+            "WARNING: no rollback will reach the releases in the old guest of %s.".formatted(name));
       }
-      back = Program.named(". To return to the previous version: ./vmft rollback ") + name;
     }
-    return new VmftException(
-        Failure.FAILED,
-        Program.named("%s has started, but %s. To see why: ./vmft logs %1$s%s")
-            .formatted(name, why, back));
-  }
 
-  private ServiceVersions versions(Blueprint present) {
-    return new ServiceVersions(MachineFolder.of(registry.hosts(), name), present);
-  }
-
-  /**
-   * Makes the machine's description fit a request, and keeps a guest with services for {@link
-   * #rollBack}.
-   *
-   * @return whether that guest replaces another one that this host has kept
-   */
-  public boolean up(UpRequest request, Operator.Sources sources) throws InterruptedException {
-    new Operator(registry, name, progress).up(request, sources, !request.detach());
-    if (request.guest().filter(Blueprint::hasServices).isEmpty()) {
-      return false;
-    }
-    try {
-      Optional<Blueprint> present =
-          registry
-              .read(name)
-              .machine(name)
-              .blueprint()
-              .filter(it -> !request.hasOtherGuestThan(it));
-      return present.isPresent() && versions(present.get()).addPresent(sources.guest());
-    } catch (IOException e) {
-      progress.accept(
-          Program.named("WARNING: ./vmft rollback will not know this version: ") + e.getMessage());
-      return false;
-    }
-  }
-
-  /**
-   * Undoes the last update. If that was a boot, it boots the previous guest with the present
-   * volume.
-   *
-   * @return whether the machine boots
-   */
-  public boolean rollBack() throws IOException, InterruptedException {
-    MachineRecord before = registry.readMachine(name);
-    if (before.isOff() && before.isDetached() && before.has(Blueprint::hasServices)) {
-      // Only the guest knows its versions.
-      new Operator(registry, name, progress)
-          .change(seen -> Change.start(seen.machine(), seen.holder().isPresent()));
-      var unused = new Outcome(registry, name, progress).protection();
-    }
-    Optional<RunningServices> running = RunningServices.of(registry, name, true, progress);
-    if (running.isPresent() && running.get().rollBack()) {
-      return false;
-    }
-    bootPrevious();
-    return true;
-  }
-
-  private void bootPrevious() throws IOException, InterruptedException {
-    Fleet fleet = registry.read();
-    MachineRecord machine = fleet.machine(name);
-    ServiceVersions versions =
-        versions(
-            machine
-                .blueprint()
-                .orElseThrow(() -> MachineCommand.noSuchMachine(name, fleet.names())));
-    Blueprint previous =
-        versions
-            .previous()
-            .orElseThrow(() ->
-                VmftException.badInput(
-                    Program.named(
-                        "this host has no other version of the services of %s. If it has been updated, type this where ./vmft up %1$s has booted that version, or repeat that command. To undo --change-arch, repeat it with the old --arch"),
-                    name));
-    Operator.Sources sources =
-        new Operator.Sources(versions.guestOf(previous), null, Optional.empty());
-    UpRequest request = makeWayFor(versions.requestFor(previous), sources);
-    if (!request.anew()) {
-      throw VmftException.badInput(
-          Program.named(
-              "%s is saved or does not answer, so its services cannot end; first: ./vmft start %1$s"),
-          name);
-    }
-    var unused = up(request, sources);
-  }
-
-  private record LocalGuests(Registry registry, String name, Operator.Sources sources)
-      implements ServiceCommand.Guests {
     @Override
     public void install(Blueprint next) {
       MachineFolder folder = MachineFolder.of(registry.hosts(), name);

@@ -6,6 +6,7 @@ import java.util.Optional;
 import vmft.core.Program;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Blueprint.Storage;
+import vmft.host.records.BootWish;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
@@ -14,6 +15,7 @@ import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 import vmft.host.records.Records.Reliance;
+import vmft.mail.ServicesReport;
 
 /** What an operator's command does at the arbiter. A command that loses a race decides again. */
 public sealed interface Change {
@@ -66,13 +68,48 @@ public sealed interface Change {
       case BOOTING, RUNNING, SAVED -> run;
       case LOST -> answers || hasFiles || stopped ? run : new Refuse(Advice.lost(machine));
       case OFF, REPLACING ->
-          new Boot(next, machine.currentCopies(), Seed.NONE, Reliance.DESCRIPTION);
+          new Boot(
+              now.changed(Wanted.RUNNING, now.detached(), BootWish.fulfilled(blueprint)),
+              machine.currentCopies(),
+              Seed.NONE,
+              Reliance.DESCRIPTION);
       case UNCLAIMED, UNKNOWN, UNDESCRIBED, REMOVED -> new Refuse(Advice.off(machine));
     };
   }
 
   /**
-   * Lets the description follow an update of the running guest.
+   * Precedes an update of the running guest, so that the hosts can {@link #follow} it.
+   *
+   * @param next differs only in what {@linkplain Blueprint#runsLike needs no boot}
+   */
+  static Change announce(Fleet fleet, MachineRecord machine, Blueprint next, long release) {
+    Description now = machine.described().orElseThrow();
+    Change change = update(fleet, machine, next);
+    return change instanceof Describe && !now.blueprint().equals(next)
+        ? new Describe(now.announcing(next, release), Reliance.DESCRIPTION)
+        : change;
+  }
+
+  /**
+   * Ends an announced update once its release works, or another one has replaced it. One that has
+   * failed may still recover.
+   *
+   * @param reported by the running guest
+   */
+  static Change follow(MachineRecord machine, ServicesReport.Version reported) {
+    return machine
+        .described()
+        .filter(now -> now.update().isPresent())
+        .flatMap(now ->
+            reported.number() > now.release()
+                ? Optional.of(now.updated(now.blueprint()))
+                : now.update().filter(_ -> reported.hasWorking(now.release())).map(now::updated))
+        .<Change>map(it -> new Describe(it, Reliance.DESCRIPTION))
+        .orElse(new None());
+  }
+
+  /**
+   * Describes the services that run.
    *
    * @param next differs only in what {@linkplain Blueprint#runsLike needs no boot}
    */
@@ -83,14 +120,13 @@ public sealed interface Change {
           "another command has changed %s meanwhile; repeat this one".formatted(machine.name()));
     }
     // An interrupted replacement must not come back at the next power-off.
-    if (now.blueprint().equals(next) && !now.replacing()) {
+    if (now.blueprint().equals(next) && !now.replacing() && now.release() == 0) {
       return new None();
     }
     return fleet
         .conflict(machine.name(), next)
         .<Change>map(it -> new Refuse(Advice.takenPort(it)))
-        .orElse(
-            new Describe(now.changed(now.wanted(), now.detached(), next), Reliance.DESCRIPTION));
+        .orElse(new Describe(now.updated(next), Reliance.DESCRIPTION));
   }
 
   /** Precedes the power-off of a replacing {@code vmft up}, so that hosts can finish it. */
@@ -109,6 +145,7 @@ public sealed interface Change {
                 now.blueprint(),
                 true,
                 next,
+                0,
                 now.backups(),
                 now.hostPorts()),
             Reliance.DESCRIPTION)

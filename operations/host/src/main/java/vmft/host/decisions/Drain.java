@@ -6,27 +6,12 @@ import vmft.core.Program;
 import vmft.core.VmftException;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
-import vmft.host.records.MachineState;
 
 /**
  * Decides what {@code vmft host drain} waits for. The command moves nothing itself: replicas follow
  * their {@link Duty}, and other hosts replace the {@link Keepers}.
  */
 public record Drain(Fleet fleet, String host) {
-  /**
-   * Whether the arbiter names a replica on this host.
-   *
-   * @throws VmftException if that replica cannot leave
-   */
-  public boolean expectsReplica(MachineRecord machine) {
-    if (machine.state() == MachineState.UNDESCRIBED && stillHolds(machine)) {
-      throw VmftException.badInput(
-          Program.named(
-              "an older release runs %s here, which cannot drain; type ./vmft failover %1$s, and stop its ./vmft up"),
-          machine.name());
-    }
-    return machine.hasReplicaOn(host);
-  }
 
   /** Whether the arbiter has not heard yet what has become of this host's live replica. */
   public boolean stillHolds(MachineRecord machine) {
@@ -60,8 +45,10 @@ public record Drain(Fleet fleet, String host) {
   }
 
   private String protection(MachineRecord machine) {
-    if (!machine.backups().isEmpty()) {
-      return " Its backup is on " + String.join(" and ", machine.backupHosts()) + ".";
+    // The arbiter may not have heard yet that this host's backup has ended.
+    List<String> others = machine.backupHosts().stream().filter(it -> !it.equals(host)).toList();
+    if (!others.isEmpty()) {
+      return " Its backup is on " + String.join(" and ", others) + ".";
     }
     String what =
         fleet.candidates(machine).isEmpty()

@@ -49,11 +49,7 @@ public enum Identity {
     if (answers.contains(Reached.SAME_SOURCE)) {
       return PRESUMED;
     }
-    if (answers.contains(Reached.NOBODY)) {
-      return UNREACHED;
-    }
-    // The first host that is upgraded has nobody to ask.
-    return this == UNCONFIRMED && answers.contains(Reached.UNKNOWN) ? HOST : this;
+    return answers.contains(Reached.NOBODY) ? UNREACHED : this;
   }
 
   /** Whether its part of the arbiter may stand for election, and ask to be added. */

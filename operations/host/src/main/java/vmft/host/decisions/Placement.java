@@ -38,6 +38,7 @@ import vmft.replica.ReplicaStatus;
  * wins the next term.
  *
  * @param machine {@linkplain MachineRecord#watchedFor as long as this host has watched it}
+ * @param hasEnded see {@link MachineRecord#hasEnded}
  * @param live what the replica at the holder's address says, if it runs this machine
  * @param vacant for how long this host has seen the machine without a backup
  * @param usedBytes of the running machine's volume; 0 if that is unknown
@@ -47,6 +48,7 @@ import vmft.replica.ReplicaStatus;
 public record Placement(
     Fleet fleet,
     MachineRecord machine,
+    boolean hasEnded,
     Inventory here,
     Optional<ReplicaStatus> live,
     Duration vacant,
@@ -62,6 +64,9 @@ public record Placement(
 
   /** How long a host is given if it is up, and has a store or saved memory to load. */
   public static final Duration RECOVERY = Duration.ofSeconds(20);
+
+  /** The time for the claim of a backup that has joined too late to be recorded. */
+  private static final Duration LAST_CLAIM = Duration.ofMillis(900);
 
   /** How long a command that replaces a machine is given between the power-off and its boot. */
   private static final Duration COMMAND = Duration.ofSeconds(15);
@@ -234,11 +239,11 @@ public record Placement(
   }
 
   /**
-   * Whether a host that shares its processors with the primary still lets the services boot alone.
-   * A backup that joins during the boot has to replay it, and doubles the time until they answer.
+   * Whether a host whose replica would start cold still lets the services boot alone. A backup that
+   * joins during the boot has to replay it, and doubles the time until they answer.
    *
-   * <p>The first host in turn waits until a service runs, at most for {@link #HEAD_START}. The
-   * turns of the others begin after that limit, so that only one host starts the first backup.
+   * <p>The first host in turn waits until a service runs or fails, at most for {@link #HEAD_START}.
+   * The turns of the others begin after that limit, so that only one host starts the first backup.
    *
    * @param hadPartner whether the live replica has ever had a backup
    * @param services what the guest has reported to the live replica
@@ -258,7 +263,7 @@ public record Placement(
     boolean serviceRuns =
         services.stream()
             .flatMap(it -> it.services().stream())
-            .anyMatch(ServicesReport.Service::runs);
+            .anyMatch(it -> it.runs() || it.hasProblem());
     return !(place == 0 && serviceRuns)
         && vacant.compareTo(HEAD_START.plus(JOIN_TURN.multipliedBy(Math.max(0, place)))) < 0;
   }
@@ -315,6 +320,11 @@ public record Placement(
   private NextStep restart() {
     if (machine.copies().areStores()) {
       return recover();
+    }
+    if (hasEnded) {
+      return startAfter(
+          isHoldersHost() ? LAST_CLAIM : LAST_CLAIM.plus(START_TURN),
+          new Start(volume(), false, Reliance.DESCRIPTION));
     }
     // NO_ANSWER makes vmft host start a process, which is useless on a host without the disk.
     boolean hasDisk = storage() == Storage.SHARED || volume().isPresent();

@@ -87,10 +87,7 @@ public record Relief(
         fleet.spares(machine).stream()
             .map(it -> BrokenLink.between(it, machine.holder().host()))
             .anyMatch(it -> !fleet.brokenLinks().contains(it));
-    return fleet
-        .oldHost()
-        .map("%s runs release 1.0.0 or earlier, which allows only one backup"::formatted)
-        .or(() -> hasSpare ? Optional.empty() : explained("no other host is free", fleet, machine));
+    return hasSpare ? Optional.empty() : explained("no other host is free", fleet, machine);
   }
 
   private static Optional<String> explained(String what, Fleet fleet, MachineRecord machine) {
@@ -106,8 +103,7 @@ public record Relief(
         switch (live.roster().second()) {
           case POSSIBLE -> Optional.empty();
           case UNSUPPORTED ->
-              Optional.of(
-                  "a replica allows only one backup: it runs release 1.0.0 or earlier, or its host has too long a name");
+              Optional.of("a replica allows only one backup: its host has too long a name");
           case OTHER_RELEASE -> Optional.of("the release of a spare has other guest behaviour");
         };
     return obstacle(fleet, machine)
@@ -183,9 +179,7 @@ public record Relief(
   private boolean obstacleMayPass() {
     boolean mayHaveSpare =
         obstacle(fleet, machine).isEmpty()
-            || (fleet.oldHost().isEmpty()
-                && fleet.hasJustLostAHost()
-                && withoutSpare.compareTo(HostFacts.DEAD) < 0);
+            || (fleet.hasJustLostAHost() && withoutSpare.compareTo(HostFacts.DEAD) < 0);
     return mayHaveSpare && live.roster().second() == Roster.Second.POSSIBLE && !hasSoughtInVain();
   }
 
@@ -198,7 +192,7 @@ public record Relief(
     if (!areRecorded()) {
       return Plain.WAIT;
     }
-    boolean keepsBoth = machine.wantedBackups() > 1 && fleet.oldHost().isEmpty();
+    boolean keepsBoth = machine.wantedBackups() > 1;
     Predicate<Roster.Entry> isGood =
         bad.filter(Roster.Entry::cutOff).isPresent()
             ? Roster.Entry::fit

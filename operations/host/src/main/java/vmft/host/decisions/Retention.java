@@ -52,7 +52,7 @@ public record Retention(MachineRecord machine, String host) {
       return Optional.of("the arbiter has forgotten it");
     }
     if (recordedTerm > UNREPORTED && wasTakenOverByStranger()) {
-      return Optional.of("a replica that was not known as a backup has taken the machine over");
+      return Optional.of("the machine runs on a host that was not known as a backup");
     }
     if (hasMissedForkOrNewArbiter(recordedTerm)) {
       return Optional.of("the machine has started from another copy while this one was away");
@@ -90,12 +90,14 @@ public record Retention(MachineRecord machine, String host) {
   /**
    * Whether another host has continued the machine without having been recorded as its backup. At a
    * new arbiter, a backup that had been replaced may win first, and answer clients until its
-   * successor wins a later term. Neither has a backup's record there.
+   * successor wins a later term. Neither has a backup's record there. The successor may have booted
+   * at the old arbiter, so a boot proves nothing about a volume.
    */
   private boolean wasTakenOverByStranger() {
+    boolean keepsVolume = machine.has(it -> it.volume().isPresent()) && knowsVolume();
     return machine.lastBackup().isEmpty()
         && machine.holder() instanceof Holder.Running running
-        && !running.booted()
+        && (!running.booted() || keepsVolume)
         && !running.host().equals(host);
   }
 

@@ -26,7 +26,7 @@ public enum Transition {
   /** A host asks for the boot that a replacing {@code up} has not asked for. */
   END_REPLACEMENT(EnumSet.of(REPLACING)),
   /** A replica boots the guest. */
-  BOOT(EnumSet.of(BOOTING, LOST)),
+  BOOT(EnumSet.of(BOOTING, RUNNING, LOST)),
   /** A replica continues from saved memory. */
   RESUME(EnumSet.of(SAVED)),
   /** A replica continues from a store. A new arbiter may learn of one while a boot is pending. */
@@ -52,10 +52,10 @@ public enum Transition {
     require.accept(
         this == END || reliance != Reliance.NOTHING,
         "a claim loses if the description has changed");
-    if (from.state() == LOST && (this == COMMAND || this == BOOT)) {
+    if ((from.state() == LOST || from.state() == RUNNING) && (this == COMMAND || this == BOOT)) {
       require.accept(
-          reliance == Reliance.DESCRIPTION_AND_SILENCE,
-          "memory is given up only while both replicas are silent");
+          from.hasEnded() || (from.state() == LOST && reliance == Reliance.DESCRIPTION_AND_SILENCE),
+          "memory is given up only while both replicas are silent, or after their end");
     }
     if (this != COMMAND) {
       require.accept(

@@ -37,8 +37,8 @@ import vmft.machine.Architecture;
  * @param watched how long that is
  * @param hasMemory whether this host has a store or saved memory of the machine
  * @param answers whether the holder answers
- * @param inherited what the machine was like before the arbiter had its description: from the
- *     holder if that answers, else from this host's files
+ * @param inherited what the machine was like before the arbiter had its description: from this
+ *     host's files; empty if its holder answers
  */
 public record Up(
     Fleet fleet,
@@ -76,17 +76,11 @@ public record Up(
         fleet.hosts().stream()
             .filter(it -> it.facts().filter(HostFacts::witness).isEmpty())
             .count();
-    return fleet
-        .oldHost()
-        .map(
-            "--backups 2 is refused, because %s runs release 1.0.0 or earlier, which allows only one backup; upgrade that host first"
-                ::formatted)
-        .or(() ->
-            Optional.of(
-                    Program.named(
-                            "--backups 2 needs three hosts that take machines, found %d; add one with ./vmft host invite")
-                        .formatted(able))
-                .filter(it -> able < 3));
+    return Optional.of(
+            Program.named(
+                    "--backups 2 needs three hosts that take machines, found %d; add one with ./vmft host invite")
+                .formatted(able))
+        .filter(it -> able < 3);
   }
 
   /** The number of backups and the host's ports can change while it runs, and outlast a boot. */
@@ -156,7 +150,7 @@ public record Up(
 
   private Change ofUndescribed() {
     // Only the holder's host is sure to know the machine's last settings.
-    if (inherited.isPresent() && (answers || machine.holder().host().equals(here.host()))) {
+    if (inherited.isPresent() && machine.holder().host().equals(here.host())) {
       Description adopted = new Description(1, Wanted.RUNNING, false, inherited.get());
       return new Describe(adopted, Reliance.DESCRIPTION);
     }
@@ -209,6 +203,10 @@ public record Up(
     }
     if (machine.state() == MachineState.RUNNING) {
       return new Wait(Advice.noAnswer(machine));
+    }
+    // A replica that has just restored the description repeats its claim within seconds.
+    if (machine.state() == MachineState.UNCLAIMED && watched.compareTo(MachineRecord.LOST) < 0) {
+      return new Wait("the arbiter is new, and %s may still run".formatted(name()));
     }
     if (machine.state() == MachineState.UNCLAIMED && !request.discardsMemory()) {
       return new Refuse(Advice.off(machine));
@@ -415,13 +413,6 @@ public record Up(
               + " use --volume instead");
     }
     Blueprint parts = next.blueprint();
-    if (parts.architecture() == Architecture.AMD64
-        && !machine.has(it -> it.architecture() == Architecture.AMD64)
-        && fleet.hostBeforeAmd64().isPresent()) {
-      return new Refuse(
-          "%s runs release 1.1 or earlier, which has no amd64; upgrade that host first, or use --arch riscv64"
-              .formatted(fleet.hostBeforeAmd64().get()));
-    }
     if (parts.isDurable() && (parts.hasSeparateDisks() || parts.sharedDisk().isPresent())) {
       return new Refuse(
           "--durable cannot be combined with a disk on a server, which a recovery could not take"

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import vmft.host.records.Blueprint;
+import vmft.host.records.BootWish;
 import vmft.host.records.SearchDomains;
 import vmft.host.records.Setting;
 import vmft.net.LoopbackPorts;
@@ -37,6 +38,10 @@ public record UpRequest(
     int backups,
     Optional<LoopbackPorts> hostPorts,
     boolean changesArchitecture) {
+  /** The request that leaves a machine to the hosts, and changes no setting. */
+  public static final UpRequest DETACHED =
+      new UpRequest(Map.of(), Optional.empty(), true, false, false, Set.of(), false);
+
   /** Creates a request as the operator types it. */
   public UpRequest(
       Map<Setting, String> given,
@@ -82,6 +87,24 @@ public record UpRequest(
   public UpRequest lapsed() {
     return new UpRequest(
         given, guest, detach, false, false, Set.of(), false, Set.of(), backups, hostPorts, false);
+  }
+
+  /** Returns this request with one more setting. */
+  public UpRequest with(Setting setting, String value) {
+    Map<Setting, String> more = new TreeMap<>(given);
+    more.put(setting, value);
+    return new UpRequest(
+        more,
+        guest,
+        detach,
+        anew,
+        discardsMemory,
+        discardedDisks,
+        restores,
+        stocked,
+        backups,
+        hostPorts,
+        changesArchitecture);
   }
 
   public UpRequest withBackups(int count) {
@@ -148,7 +171,7 @@ public record UpRequest(
 
   private boolean lacksOnlySearchDomains(Blueprint blueprint) {
     return blueprint.sharesCard()
-        && SearchDomains.remove(blueprint.get(Setting.APPEND).orElse(""))
+        && SearchDomains.remove(BootWish.remove(blueprint.get(Setting.APPEND).orElse("")))
             .equals(given.get(Setting.APPEND));
   }
 
@@ -159,7 +182,11 @@ public record UpRequest(
           case KEEP -> blueprint.isDurable() ? Blueprint.DEFAULT_KEEP : null;
           default -> null;
         };
-    return blueprint.get(setting).orElse(usual);
+    return switch (setting) {
+      case WISH -> BootWish.of(blueprint).map(BootWish::word).orElse(null);
+      case APPEND -> blueprint.get(setting).map(BootWish::remove).orElse(null);
+      default -> blueprint.get(setting).orElse(usual);
+    };
   }
 
   /** Whether a stopped machine can continue with the given value of this setting. */
@@ -198,6 +225,14 @@ public record UpRequest(
             settings.put(setting, value);
           }
         });
+    boolean bringsRelease =
+        takesGuest
+            && (hasOtherGuestThan(old)
+                || guest.flatMap(BootWish::of).filter(BootWish::isBuilt).isPresent());
+    if (old.hasServices() && !bringsRelease) { // naming the same guest again changes no service
+      List.of(Setting.APPEND, Setting.SERVICES)
+          .forEach(it -> settings.compute(it, (_, _) -> old.settings().get(it)));
+    }
     given.keySet().forEach(setting -> settings.keySet().removeAll(excludedBy(setting)));
     settings.putAll(given);
     if (!anew) { // a guest that continues has read its settings already
@@ -214,7 +249,13 @@ public record UpRequest(
           Setting.APPEND, (key, typed) -> SearchDomains.add(typed, SearchDomains.of(origin)));
     }
     chosen.addAll(given.keySet());
-    return new Blueprint(old.life(), old.formerLives(), base.files(), settings, chosen);
+    chosen.remove(Setting.WISH);
+    Optional<BootWish> wish =
+        Optional.ofNullable(settings.remove(Setting.WISH))
+            .map(BootWish::new)
+            .or(() -> BootWish.of(bringsRelease ? base : anew ? BootWish.fulfilled(old) : old));
+    Blueprint next = new Blueprint(old.life(), old.formerLives(), base.files(), settings, chosen);
+    return wish.map(it -> it.in(next)).orElse(next);
   }
 
   /** A machine has one disk and one network card. */

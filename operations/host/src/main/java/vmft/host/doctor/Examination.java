@@ -84,7 +84,7 @@ public final class Examination {
     } catch (LinkProbe.Declined e) {
       return giveUp(
           host,
-          "it declines this check (%.200s); free its ports 7200-7299 and 7500-7699 if other programs use them, or upgrade it if it runs 1.0.0"
+          "it declines this check (%.200s); free its ports 7200-7299 and 7500-7699 if other programs use them"
               .formatted(HostReport.printable(e.getMessage())));
     } catch (IOException e) {
       return giveUp(

@@ -69,15 +69,14 @@ public record CopyServer(Neighbours neighbours, Function<String, MachineFolder> 
   /**
    * @param file null asks for the {@link Listing}
    * @param stamp of the listing that has named the file
-   * @param digests for the volume, see {@link VolumeDelta}; null for other files
    */
-  record Request(Ids ids, String file, String stamp, long offset, byte[] digests) {}
+  record Request(Ids ids, String file, String stamp) {}
 
   /**
    * @param files their sizes, by name
    * @param stamp changes when any of them does
    * @param volume its {@link Progress}, like the next one
-   * @param checksums whether the host answers a {@link VolumeQuestion}
+   * @param checksums always true; a host of release 1.3 needs it
    */
   record Listing(
       Map<String, Long> files, String stamp, String volume, String store, boolean checksums) {}
@@ -216,12 +215,7 @@ public record CopyServer(Neighbours neighbours, Function<String, MachineFolder> 
     if (file == null || !stamp.equals(request.stamp)) {
       throw new IOException("the files have changed");
     }
-    if (request.digests == null) {
-      return Files.newInputStream(file);
-    }
-    try (CheckedImage image = neighbours.volume(name, file).peek()) {
-      return VolumeDelta.differences(image, request.offset, request.digests);
-    }
+    return Files.newInputStream(file);
   }
 
   private static String progress(MachineFolder folder, Blueprint life, Item item, String id)

@@ -60,7 +60,7 @@ import vmft.tls.Hosts;
  * LIFE/saved-REPLICA.vm   the memory of a stopped machine
  * LIFE/incoming/          while this host fetches a copy of such a machine
  * LIFE/console, console.1 see {@link ConsoleLog}
- * LIFE/versions/          see {@link vmft.host.commands.ServiceVersions}
+ * LIFE/versions/          earlier guests, which only vmft 1.3 has kept and read
  * </pre>
  */
 public record MachineFolder(String host, Path path) implements MachineFiles {
@@ -270,10 +270,6 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
 
   public Path guest(Blueprint blueprint) {
     return life(blueprint).resolve("guest");
-  }
-
-  public Path versions(Blueprint blueprint) {
-    return life(blueprint).resolve("versions");
   }
 
   public ConsoleLog consoleLog(Blueprint blueprint) {

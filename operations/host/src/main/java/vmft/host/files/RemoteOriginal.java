@@ -8,6 +8,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.Inquiry;
@@ -35,8 +36,8 @@ import vmft.host.volume.Reserve;
 import vmft.host.volume.VolumeFiles;
 import vmft.host.volume.VolumeQuestion;
 import vmft.json.Json;
-import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
+import vmft.run.Clearance;
 import vmft.run.GuestCache;
 import vmft.run.GuestFile;
 import vmft.run.MachineOffer;
@@ -44,7 +45,6 @@ import vmft.tls.TlsSettings;
 import vmft.volume.CheckedImage;
 import vmft.volume.ImageCopy;
 import vmft.volume.OtherCopies;
-import vmft.volume.Revision;
 
 /** The files that the {@link CopyServer} of another host has listed. */
 public final class RemoteOriginal implements Original {
@@ -84,7 +84,7 @@ public final class RemoteOriginal implements Original {
 
   private Listing list() throws IOException {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
-    ask(new Request(ids, null, null, 0, null), MAX_LISTING_BYTES, text);
+    ask(new Request(ids, null, null), MAX_LISTING_BYTES, text);
     return Json.read(text.toString(UTF_8), Listing.class)
         .filter(this::isValid)
         .orElseThrow(() -> new IOException("expected a list of the machine's files from " + at));
@@ -127,7 +127,8 @@ public final class RemoteOriginal implements Original {
 
   /** Files get their names last, when they are known to belong together. */
   @Override
-  public void copyTo(KeptCopy own) throws IOException {
+  public void copyTo(KeptCopy own, Optional<String> recycled, Clearance clearance)
+      throws IOException {
     Blueprint blueprint = own.blueprint();
     GuestCache shelf = new GuestCache(folder.guest(blueprint), Long.MAX_VALUE);
     for (GuestFile file : Blueprints.guestFiles(blueprint)) {
@@ -138,19 +139,50 @@ public final class RemoteOriginal implements Original {
     try {
       DurableFile.createFolders(incoming.resolve(CopyServer.STORE), DurableFile.PRIVATE_FOLDER);
       for (String name : listing.files().keySet()) {
-        if (name.equals(CopyServer.VOLUME)) {
-          level(folder.volume(blueprint, own.disk().orElseThrow()));
-        } else if (!name.startsWith(CopyServer.GUEST)) {
-          requireRoom(listing.files().get(name));
+        if (!name.equals(CopyServer.VOLUME) && !name.startsWith(CopyServer.GUEST)) {
+          makeRoom(listing.files().get(name), clearance);
           DurableFile.replace(incoming.resolve(name), out -> read(name, out), DurableFile.PRIVATE);
         }
       }
-      if (!list().equals(listing)) {
-        throw new IOException("the files of %s have changed during the copy".formatted(machine));
+      EarlyAnswers answers = new EarlyAnswers(incoming, this::ask);
+      RemoteSource source = new RemoteSource(answers, () -> null);
+      recycled.ifPresent(it -> rehearse(folder.volume(blueprint, it), source));
+      answers.stopCollecting();
+      requireUnchanged();
+      clearance.beforeWrite();
+      if (own.disk().isPresent()) {
+        level(folder.volume(blueprint, own.disk().get()), source);
+      }
+      if (!answers.wereEnough()) {
+        requireUnchanged();
       }
       commit(incoming, own);
     } finally {
       Folders.delete(incoming);
+    }
+  }
+
+  private void makeRoom(long bytes, Clearance clearance) throws IOException {
+    try {
+      requireRoom(bytes);
+    } catch (IOException _) {
+      clearance.beforeWrite();
+      requireRoom(bytes);
+    }
+  }
+
+  private static void rehearse(Path older, RemoteSource source) {
+    VolumeFiles files = new VolumeFiles(older);
+    try (CheckedImage own = files.peek()) {
+      new ImageCopy(own, source, files.replacedBlocks()).rehearse();
+    } catch (IOException _) {
+      // The copy asks for the rest itself. It does not begin if the other host has gone.
+    }
+  }
+
+  private void requireUnchanged() throws IOException {
+    if (!list().equals(listing)) {
+      throw new IOException("the files of %s have changed during the copy".formatted(machine));
     }
   }
 
@@ -174,23 +206,18 @@ public final class RemoteOriginal implements Original {
 
   void read(String name, OutputStream content) throws IOException {
     long bytes = listing.files().getOrDefault(name, 0L);
-    ask(new Request(ids, name, listing.stamp(), 0, null), bytes, content);
+    ask(new Request(ids, name, listing.stamp()), bytes, content);
   }
 
-  private void level(Path image) throws IOException {
+  private void level(Path image, RemoteSource source) throws IOException {
     Findings findings = new DamageLog(folder.path().getParent()).of(machine);
     VolumeFiles files = new VolumeFiles(image, OtherCopies.NONE, findings);
     long bytes = listing.files().get(CopyServer.VOLUME);
-    if (!listing.checksums()) {
-      ProgressFile.setRevision(files.progress(), Revision.NONE);
-      levelWithDigests(image, bytes);
-      return;
-    }
     try (ProgressFile progress = new ProgressFile(files.progress(), 0);
         ReplacedBlocks replaced = files.replacedBlocks();
         CheckedImage own =
             files.open(FileStore.create(image, bytes), progress, new Repairs(Findings.NONE))) {
-      new ImageCopy(own, new RemoteSource(this::ask, () -> null), replaced).copyAll();
+      new ImageCopy(own, source, replaced).copyAll();
     }
   }
 
@@ -216,20 +243,6 @@ public final class RemoteOriginal implements Original {
 
   private IOException cannotFetch(IOException e) {
     return new IOException("cannot fetch a copy of %s: %s".formatted(machine, e.getMessage()), e);
-  }
-
-  private void levelWithDigests(Path image, long bytes) throws IOException {
-    try (BlockStore own = FileStore.create(image, bytes)) {
-      VolumeDelta.level(
-          (offset, digests) -> {
-            ByteArrayOutputStream answer = new ByteArrayOutputStream();
-            Request request = new Request(ids, CopyServer.VOLUME, listing.stamp(), offset, digests);
-            ask(request, VolumeDelta.RANGE + digests.length, answer);
-            requireRoom(answer.size());
-            return answer.toByteArray();
-          },
-          own);
-    }
   }
 
   private void requireRoom(long bytes) throws IOException {

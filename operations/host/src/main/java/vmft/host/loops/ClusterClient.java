@@ -9,6 +9,7 @@ import vmft.control.ReplicaRequest;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.KeptCopy;
+import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
 import vmft.host.records.Records.Write;
 import vmft.tas.Reached;
@@ -42,9 +43,9 @@ public interface ClusterClient {
   /** Reads all hosts, and at least this machine. */
   Promise<Fleet> read(String machine);
 
-  /** The machine's newest term. */
-  default Promise<Long> term(String machine) {
-    return read(machine).map(it -> it.machine(machine).term());
+  /** Reads one machine again, just before a step that an outdated record would make harmful. */
+  default Promise<MachineRecord> readAgain(String machine) {
+    return read(machine).map(it -> it.machine(machine));
   }
 
   /** Makes a claim once; see {@link Registry#attempt}. */

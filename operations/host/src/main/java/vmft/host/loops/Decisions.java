@@ -13,6 +13,7 @@ import vmft.host.decisions.Relief;
 import vmft.host.decisions.Retention;
 import vmft.host.decisions.Transition;
 import vmft.host.decisions.Up;
+import vmft.host.records.Copy;
 import vmft.host.records.Fleet;
 import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
@@ -38,6 +39,7 @@ public interface Decisions {
     return new Placement(
             seen.fleet(),
             seen.machine(),
+            hasEnded(seen.machine()),
             local,
             live,
             seen.vacant(),
@@ -45,6 +47,15 @@ public interface Decisions {
             invited,
             leaving)
         .nextStep();
+  }
+
+  default boolean hasEnded(MachineRecord machine) {
+    return machine.hasEnded();
+  }
+
+  /** Whether a host without a replica has a copy about which the others need its report. */
+  default boolean owesReport(MachineRecord machine, String host) {
+    return Copy.on(host, machine.stores()).or(() -> machine.copies().on(host)).isPresent();
   }
 
   default void check(Transition transition, MachineRecord from, Holder to, Reliance reliance) {

@@ -188,13 +188,17 @@ public final class Disposal {
     pending =
         () -> {
           if (next.isPresent()) {
-            files.recycleCopy(
-                blueprint, older.get(Item.COPY).stream().findFirst(), next.get().id());
+            files.recycleCopy(blueprint, recycled(), next.get().id());
           }
           deleteOlder(Item.STORE, "");
           deleteOlder(Item.SAVED, "");
         };
     return this::makeWay;
+  }
+
+  /** The id of the volume that {@link #makeWayFor} recycles. */
+  Optional<String> recycled() {
+    return older.get(Item.COPY).stream().findFirst();
   }
 
   private synchronized void makeWay() throws IOException {

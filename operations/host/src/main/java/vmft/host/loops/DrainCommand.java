@@ -108,7 +108,7 @@ public final class DrainCommand {
     }
     for (MachineRecord machine : drain.fleet().machines().values()) {
       noteIfKept(machine, drain.host());
-      if (drain.expectsReplica(machine) && host.hasProcess(machine.name())) {
+      if (machine.hasReplicaOn(drain.host()) && host.hasProcess(machine.name())) {
         remaining.add(machine.name());
       } else if (!drain.stillHolds(machine) && remaining.remove(machine.name())) {
         context.log().accept(drain.whereabouts(machine));

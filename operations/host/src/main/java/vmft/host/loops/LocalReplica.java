@@ -5,6 +5,7 @@ import java.util.Optional;
 import vmft.channel.HostAndPort;
 import vmft.control.ReplicaRequest.Kind;
 import vmft.host.records.Fleet;
+import vmft.mail.ServicesReport;
 import vmft.replica.Durability;
 import vmft.replica.ReplicaStatus;
 
@@ -21,6 +22,9 @@ public interface LocalReplica {
    * Notes in the volume's {@link vmft.host.records.Progress} that it is current in a term. Blocks.
    */
   void markDisk(long term) throws IOException;
+
+  /** What the guest has said lately about its release. */
+  Optional<ServicesReport.Version> release();
 
   /** Connects the network card to the gateways of these hosts. Blocks. */
   void useGateways(Fleet fleet);

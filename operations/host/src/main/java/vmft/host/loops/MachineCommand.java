@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import vmft.control.ReplicaReport;
 import vmft.core.Program;
 import vmft.core.Spelling;
 import vmft.core.VmftException;
@@ -48,8 +47,8 @@ public final class MachineCommand {
     /** The address of this host's separate disk. */
     Optional<String> ownDisk();
 
-    /** Describes a machine that an older release runs, or has run on this host. */
-    Optional<Blueprint> ofOlderRelease(Observation seen) throws IOException;
+    /** Describes a machine from the files that an older release has left on this host. */
+    Optional<Blueprint> ofOlderRelease() throws IOException;
 
     /**
      * Puts the guest and the first copy of the disk on this host.
@@ -191,13 +190,11 @@ public final class MachineCommand {
   }
 
   private Optional<Blueprint> inherited(Observation seen) throws IOException {
-    if (seen.holder().map(ReplicaReport::reach).isPresent()) {
-      return Optional.empty(); // a replica of this release writes its description again by itself
+    if (seen.holder().isPresent()) {
+      return Optional.empty(); // the replica writes its description again by itself
     }
     Optional<Blueprint> remembered = files.remembered();
-    return remembered.isPresent() && seen.holder().isEmpty()
-        ? remembered
-        : inputs.ofOlderRelease(seen).or(() -> remembered);
+    return remembered.isPresent() ? remembered : inputs.ofOlderRelease();
   }
 
   /** The command has not booted the machine. */
@@ -316,8 +313,7 @@ public final class MachineCommand {
   private VmftException unknown(Fleet fleet) {
     if (fleet.machine(name).state() == MachineState.UNDESCRIBED) {
       return VmftException.badInput(
-          Program.named("an older release has started %s; type ./vmft up %1$s with this one first"),
-          name);
+          Program.named("the arbiter lacks the settings of %s; type ./vmft up %1$s first"), name);
     }
     return noSuchMachine(name, fleet.names());
   }
@@ -347,6 +343,7 @@ public final class MachineCommand {
       made =
           cluster
               .store(describe.next().blueprint())
+              .then(_ -> describe.next().update().map(cluster::store).orElseGet(Promise::done))
               .then(done -> takePorts(seen.fleet(), describe.next(), write, cluster::write));
     } else if (change instanceof Change.Boot boot) {
       Blueprint next = boot.next().blueprint();

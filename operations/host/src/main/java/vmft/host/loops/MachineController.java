@@ -20,6 +20,7 @@ import vmft.host.records.Fitness;
 import vmft.host.records.Holder;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.MachineState;
 import vmft.host.records.Obstacle;
 import vmft.host.records.Records.Reliance;
 import vmft.host.records.Records.Write;
@@ -330,6 +331,11 @@ public final class MachineController {
   private Promise<Optional<Exit>> waitFor(Wait wait, Observation seen, Inventory local) {
     if (!invited && !wait.isPending()) {
       return Promise.of(IDLE);
+    }
+    // A replica that has just restored the description repeats its claim within seconds.
+    if (seen.machine().state() == MachineState.UNCLAIMED
+        && seen.watched().compareTo(MachineRecord.LOST) < 0) {
+      return pause(POLL);
     }
     String why =
         seen.fleet()

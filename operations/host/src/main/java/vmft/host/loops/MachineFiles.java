@@ -137,7 +137,8 @@ public interface MachineFiles {
     if (torn) {
       local = new Inventory(host(), Set.of(), local.savedBy(), local.hasGuest());
     }
-    Optional<Blueprint> next = seen.description().next();
+    Optional<Blueprint> next =
+        seen.description().next().filter(_ -> seen.description().replacing());
     if (next.isPresent() && inventory(next.get(), ownDisk).hasGuest()) {
       local = local.withNextGuest();
     }

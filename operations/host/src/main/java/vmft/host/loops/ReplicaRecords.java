@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
+import vmft.host.decisions.Change;
 import vmft.host.decisions.Duty;
 import vmft.host.decisions.Retention;
 import vmft.host.loops.MachineFiles.Item;
@@ -125,7 +126,10 @@ final class ReplicaRecords {
 
   /** How long settled records need no attention. */
   Duration idleTime(ReplicaState state) {
-    return state == ReplicaState.BACKUP ? RENEWAL.minus(loop.since(renewedAt)) : RENEWAL;
+    boolean updates = fleet.machine(name).described().flatMap(Description::update).isPresent();
+    return state == ReplicaState.BACKUP
+        ? RENEWAL.minus(loop.since(renewedAt))
+        : updates ? RETRY : RENEWAL;
   }
 
   void onNews() {
@@ -161,6 +165,7 @@ final class ReplicaRecords {
         .then(done -> when(renews, () -> recordBackup(status)))
         .then(done -> when(newCopy, () -> recordCopy(status.term())))
         .then(done -> when(reads, this::read))
+        .then(_ -> when(status.state().isLive(), this::followUpdate))
         .then(done ->
             when(!deletedOutdated && (follows || status.state().isLive()), this::deleteOutdated))
         .then(done -> when(reports, () -> reportProgress(status.term())))
@@ -303,6 +308,20 @@ final class ReplicaRecords {
         .store(description.blueprint())
         .then(done -> cluster.write(cluster.records().describe(machine, next.get(), reliance)))
         .map(won -> null);
+  }
+
+  /** Finishes an update whose command has died. */
+  private Promise<Void> followUpdate() {
+    MachineRecord machine = fleet.machine(name);
+    if (!(replica.release().map(it -> Change.follow(machine, it)).orElse(null)
+        instanceof Change.Describe(Description next, Reliance reliance))) {
+      return Promise.done();
+    }
+    hasNews = true;
+    return cluster
+        .store(next.blueprint())
+        .then(_ -> cluster.write(cluster.records().describe(machine, next, reliance)))
+        .map(_ -> null);
   }
 
   /** A replica runs here, so saved memory and other stores, copies and guests are out of date. */

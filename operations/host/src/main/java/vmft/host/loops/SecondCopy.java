@@ -14,6 +14,7 @@ import vmft.host.records.KeptCopy;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Progress;
 import vmft.host.records.Records.Reliance;
+import vmft.run.Clearance;
 
 /**
  * Takes the step {@link Fetch}. The copy counts once it is recorded as the backup of a term, which
@@ -23,11 +24,15 @@ record SecondCopy(LoopContext context, MachineFiles files, Observation seen, Fet
 
   /** The caller holds the lock of the folder. */
   Promise<Void> fetch() {
-    // Before the lock was taken, an operator may have made this host's older copy the current one.
+    // Before the lock was taken, an operator may have made this host's older copy the current one,
+    // or another process of this host may have fetched the copy.
     return context
         .cluster()
-        .term(seen.machine().name())
-        .then(term -> term == seen.machine().term() ? fetchOriginal() : Promise.done());
+        .readAgain(seen.machine().name())
+        .then(now ->
+            now.term() == seen.machine().term() && now.backup().equals(seen.machine().backup())
+                ? fetchOriginal()
+                : Promise.done());
   }
 
   private Promise<Void> fetchOriginal() {
@@ -74,9 +79,14 @@ record SecondCopy(LoopContext context, MachineFiles files, Observation seen, Fet
                 .map(it -> cluster.newId()),
             step.files().savedBy().filter(it -> original.hasSavedMemory()));
     Optional<Copy> volume = own.disk().map(it -> new Copy(files.host(), it));
-    disposal.makeWayFor(volume.filter(it -> equal.isEmpty())).beforeWrite();
-    disposal.deleteOlder(Item.COPY, equal.orElse(""));
-    original.copyTo(own);
+    Clearance way = disposal.makeWayFor(volume.filter(_ -> equal.isEmpty()));
+    original.copyTo(
+        own,
+        disposal.recycled().filter(_ -> equal.isEmpty()),
+        () -> {
+          way.beforeWrite();
+          disposal.deleteOlder(Item.COPY, equal.orElse(""));
+        });
     if (volume.isPresent()) {
       files.setMemoryOf(
           seen.blueprint(), volume.get().id(), own.store().or(own::savedBy).orElse(""));

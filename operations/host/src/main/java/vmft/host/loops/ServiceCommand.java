@@ -17,6 +17,7 @@ import vmft.host.decisions.UpRequest;
 import vmft.host.records.Blueprint;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
+import vmft.host.records.Setting;
 import vmft.mail.ServicesReport;
 
 /**
@@ -25,8 +26,8 @@ import vmft.mail.ServicesReport;
  * killed can be repeated. Otherwise the hosts finish it.
  */
 public final class ServiceCommand {
-  /** A guest that boots on a busy host reports its services within this time. */
-  private static final Duration BOOT = Duration.ofSeconds(60);
+  /** Timeout for the answer of a replica or a guest on a busy host. */
+  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(60);
 
   /**
    * The time in which a live replica claims again. After an outage of the arbiter, a machine seems
@@ -41,16 +42,13 @@ public final class ServiceCommand {
   private static final Duration SERVICES = Duration.ofMinutes(10);
 
   /** A service that fails at once does so within this time. */
-  private static final Duration SETTLED = Duration.ofSeconds(2);
-
-  /**
-   * The time within which an updated service fails if it fails at once. It allows for loading an
-   * interpreter first.
-   */
-  private static final Duration UPDATE_SETTLED = Duration.ofSeconds(10);
+  public static final Duration SETTLED = Duration.ofSeconds(2);
 
   /** How a command reaches the present guest, and spreads the next one. Every method may block. */
   public interface Guests {
+    /** Has the present guest put what its releases need of it on the volume, as far as it can. */
+    void keepReleases(Blueprint old) throws InterruptedException;
+
     /** Puts the next guest into this host's folder. */
     void install(Blueprint next) throws IOException;
 
@@ -108,7 +106,7 @@ public final class ServiceCommand {
   private Promise<Optional<Observation>> awaitAnswer(
       Observation seen, UpRequest request, Poll poll) {
     boolean needed = new Replacement(seen.fleet(), seen.machine(), request).needsAnswer();
-    return needed && seen.holder().isEmpty() && !poll.hasLasted(BOOT)
+    return needed && seen.holder().isEmpty() && !poll.hasLasted(ANSWER_TIMEOUT)
         ? poll.again("WAITING for %s: its live replica does not answer", name)
         : Poll.done(seen);
   }
@@ -146,6 +144,10 @@ public final class ServiceCommand {
     Change.Boot boot = plan.next(command.files.inventory(old, Optional.empty()));
     Blueprint next = boot.next().blueprint();
     guests.install(next);
+    if (!next.get(Setting.GUEST).equals(old.get(Setting.GUEST))
+        && next.architecture() == old.architecture()) {
+      guests.keepReleases(old);
+    }
     context.note(
         "%s boots again to change %s. Its connections will close%s.",
         name,
@@ -224,7 +226,7 @@ public final class ServiceCommand {
       return Poll.done(true);
     }
     boolean lost = machine.state() == MachineState.LOST && poll.hasLasted(RENEWAL);
-    if (poll.hasLasted(stopping ? SERVICES : BOOT) || lost) {
+    if (poll.hasLasted(stopping ? SERVICES : ANSWER_TIMEOUT) || lost) {
       return Poll.done(false);
     }
     if (stopping) {
@@ -267,12 +269,11 @@ public final class ServiceCommand {
   /**
    * Waits until the services have started, or one of them fails.
    *
-   * @param isUpdate whether they replace others. They are then watched for longer.
+   * @param settled for how long they must have run
    */
-  public Promise<Started> awaitServices(boolean isUpdate, Watch watch) {
+  public Promise<Started> awaitServices(Duration settled, Watch watch) {
     Poll poll = new Poll(context);
     Poll running = new Poll(context);
-    Duration settled = isUpdate ? UPDATE_SETTLED : SETTLED;
     return Promise.repeat(() ->
         context
             .loop()
@@ -308,7 +309,7 @@ public final class ServiceCommand {
       return poll.again();
     }
     running.restart();
-    return poll.hasLasted(report.isEmpty() ? BOOT : SERVICES) || !machine.hasReplica()
+    return poll.hasLasted(SERVICES) || !machine.hasReplica()
         ? Poll.done(
             new Started(
                 machine, report, Optional.of(pending.orElse("its guest reports no services"))))

@@ -14,7 +14,6 @@ import vmft.control.ReplicaRequest.Kind;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.NextStep;
 import vmft.host.decisions.Placement;
-import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostFacts;
@@ -50,7 +49,7 @@ public final class Supervisor {
   public interface Host extends Surveyor.Host {
     int processors();
 
-    /** Whether this host obeys {@link Placement#isHeadStart}. */
+    /** Whether its next replica is cold, so that it obeys {@link Placement#isHeadStart}. */
     boolean givesHeadStart();
 
     /** The machines that have a store here, and whose replicas the supervisor starts. */
@@ -272,10 +271,10 @@ public final class Supervisor {
           machine.hasReplica()
               && fleet.hasAllBackups(machine)
               && machine.silence().compareTo(HostFacts.DEAD) < 0;
-      boolean hasStore = Copy.on(files.host(), machine.stores()).isPresent();
+      boolean owesReport = context.decisions().owesReport(machine, files.host());
       return description.wanted() == Description.Wanted.REMOVED
           ? hasFolder
-          : (hasStore || !hasBackup || survey.hasHalfCopy())
+          : (owesReport || !hasBackup || survey.hasHalfCopy())
               && (description.detached()
                   || hasFolder
                   || machine.copies().on(files.host()).isPresent());

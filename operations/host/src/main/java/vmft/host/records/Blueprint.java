@@ -183,7 +183,7 @@ public record Blueprint(
         .toList();
   }
 
-  /** A machine that an older release has started keeps its switch until it is stopped. */
+  /** Whether every host publishes its ports. A stored machine may still name a switch for them. */
   public boolean usesGateways() {
     return settings.containsKey(Setting.PUBLISH) && !settings.containsKey(Setting.SWITCH);
   }

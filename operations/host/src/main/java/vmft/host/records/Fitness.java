@@ -13,8 +13,7 @@ import vmft.net.address.Refusals;
  * every command that names a spare ask here.
  *
  * <p>A host's facts hold for all machines. What depends on the machine, such as the room for its
- * volume, the host finds out itself, and {@linkplain Obstacle.Report reports}. Hosts of release 1.1
- * or earlier report nothing.
+ * volume, the host finds out itself, and {@linkplain Obstacle.Report reports}.
  */
 public record Fitness(HostRecord host, MachineRecord machine) {
   /** The worst one. */
@@ -75,12 +74,9 @@ public record Fitness(HostRecord host, MachineRecord machine) {
     if (!machine.isDetached() || !machine.has(Blueprint::sharesCard) || host.facts().isEmpty()) {
       return Optional.empty();
     }
-    return switch (host.facts().get().addresses()) {
-      case YES -> Optional.empty();
-      case LACKS_RIGHTS ->
-          found(Kind.NETWORK, Program.named("runs a ./vmft host that ") + Refusals.LACKS_RIGHTS);
-      case OLD_RELEASE -> found(Kind.RELEASE, "runs a release without --address; upgrade it");
-    };
+    return host.facts().get().addresses()
+        ? Optional.empty()
+        : found(Kind.NETWORK, Program.named("runs a ./vmft host that ") + Refusals.LACKS_RIGHTS);
   }
 
   private Optional<Obstacle> ofMemory() {

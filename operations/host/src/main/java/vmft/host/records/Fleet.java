@@ -221,28 +221,14 @@ public record Fleet(
     return hosts.stream().flatMap(it -> new Fitness(it, machine).complaint().stream()).toList();
   }
 
-  /** A host of release 1.0.0 or earlier. It would overlook a second backup and its copy. */
-  public Optional<String> oldHost() {
-    return hostWith(it -> it.addresses() == OwnAddress.Support.OLD_RELEASE);
-  }
-
-  /** A host of release 1.1 or earlier, which knows only riscv64. */
-  public Optional<String> hostBeforeAmd64() {
-    return hostWith(it -> it.amd64() == HostFacts.Amd64.OLD_RELEASE);
-  }
-
   /** Whether one write may have several claims. That needs a release after 1.3 on every host. */
   public boolean hasTransactions() {
-    return hostWith(it -> !it.transactions()).isEmpty();
+    return hostWith(it -> it.release().isEmpty()).isEmpty();
   }
 
   /** Why a new machine should not be amd64 unless the operator insists. */
   public Optional<String> obstacleToAmd64() {
-    return hostBeforeAmd64()
-        .map(it -> it + " runs release 1.1 or earlier")
-        .or(() ->
-            hostWith(it -> it.amd64() == HostFacts.Amd64.NO && !it.witness())
-                .map(it -> it + " cannot run amd64"));
+    return hostWith(it -> !it.amd64() && !it.witness()).map(it -> it + " cannot run amd64");
   }
 
   private Optional<String> hostWith(Predicate<HostFacts> fact) {
@@ -254,9 +240,7 @@ public record Fleet(
 
   /** Whether a spare should join beside the machine's one backup. */
   public boolean wantsSecondBackup(MachineRecord machine) {
-    return (machine.wantedBackups() > 1 || machine.hasVacancy())
-        && machine.backups().size() == 1
-        && oldHost().isEmpty();
+    return (machine.wantedBackups() > 1 || machine.hasVacancy()) && machine.backups().size() == 1;
   }
 
   /** What keeps the host of a running machine from saving it, in a few words. */

@@ -78,8 +78,8 @@ public record HostDisk(String name, State state, long roomMiB, long foundMillis)
   }
 
   /**
-   * Parses a disk's fields. Returns empty for a host of an older release. An unknown state counts
-   * as a failure.
+   * Parses a disk's fields. Returns empty for a record without them. An unknown state counts as a
+   * failure.
    */
   static Optional<HostDisk> parse(Fields fields) {
     State state =

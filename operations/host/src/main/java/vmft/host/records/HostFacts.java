@@ -14,14 +14,14 @@ import vmft.tas.Transaction;
  * @param freeMiB memory for further replicas, rounded so that it seldom changes
  * @param gateway where replicas connect to the ports that it publishes
  * @param setAside how many copies of machines it has set aside
- * @param disk empty if its release does not say
+ * @param disk empty if the record does not say
  * @param arbiterDiskSick whether that is why it does not vote
  * @param filesPort where it offers the files of machines that do not run, beside its gateway; 0 if
  *     it neither offers nor fetches any
  * @param addresses whether its replicas can have an address without a bridge
  * @param hasClone whether another computer runs under its name
  * @param amd64 whether it can run such machines
- * @param transactions whether its part of the arbiter applies them; not in release 1.3
+ * @param release without its commit; empty for 1.3, whose part of the arbiter skips transactions
  */
 public record HostFacts(
     boolean votes,
@@ -33,19 +33,10 @@ public record HostFacts(
     Optional<HostDisk> disk,
     boolean arbiterDiskSick,
     int filesPort,
-    OwnAddress.Support addresses,
+    boolean addresses,
     boolean hasClone,
-    Amd64 amd64,
-    boolean transactions) {
-  /** Whether a host can run amd64 machines. */
-  public enum Amd64 {
-    YES,
-    /** The host's processor lacks something. */
-    NO,
-    /** Release 1.1 or earlier. */
-    OLD_RELEASE
-  }
-
+    boolean amd64,
+    String release) {
   /** How often a host repeats its record. */
   public static final Duration PERIOD = Duration.ofSeconds(2);
 
@@ -65,16 +56,10 @@ public record HostFacts(
             .put("aside", setAside == 0 ? "" : setAside)
             .put("arbiter", arbiterDiskSick ? "sick" : "")
             .put("clone", hasClone ? 1 : "")
-            .put("amd64", amd64 == Amd64.OLD_RELEASE ? "" : amd64 == Amd64.YES ? "yes" : "no")
-            .put(Transaction.SUPPORT, transactions ? 1 : "")
+            .put("amd64", amd64 ? "yes" : "no")
+            .put(Transaction.RELEASE_FIELD, release)
             .put("files", filesPort == 0 ? "" : filesPort)
-            .put(
-                "addresses",
-                switch (addresses) {
-                  case YES -> "yes";
-                  case LACKS_RIGHTS -> "denied";
-                  case OLD_RELEASE -> "";
-                });
+            .put("addresses", addresses ? "yes" : "denied");
     disk.ifPresent(it -> it.addTo(fields));
     return fields.toString();
   }
@@ -91,17 +76,9 @@ public record HostFacts(
         HostDisk.parse(fields),
         !fields.get("arbiter").isEmpty(),
         fields.number("files") > MAX_PORT ? 0 : (int) fields.number("files"),
-        switch (fields.get("addresses")) {
-          case "yes" -> OwnAddress.Support.YES;
-          case "" -> OwnAddress.Support.OLD_RELEASE;
-          default -> OwnAddress.Support.LACKS_RIGHTS;
-        },
+        fields.get("addresses").equals("yes"),
         fields.number("clone") > 0,
-        switch (fields.get("amd64")) {
-          case "yes" -> Amd64.YES;
-          case "" -> Amd64.OLD_RELEASE;
-          default -> Amd64.NO;
-        },
-        fields.number(Transaction.SUPPORT) > 0);
+        fields.get("amd64").equals("yes"),
+        fields.get(Transaction.RELEASE_FIELD));
   }
 }

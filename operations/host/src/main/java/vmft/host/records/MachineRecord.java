@@ -207,6 +207,17 @@ public record MachineRecord(
     return hasReplica() && isSilentFor(LOST);
   }
 
+  /**
+   * Whether the hosts of all replicas have reported that these have ended, so that no silence could
+   * prove more. Only hosts with a volume report that.
+   */
+  public boolean hasEnded() {
+    return hasReplica()
+        && !copies.areStores()
+        && copies.ranked().size() == 1 + backups.size()
+        && copies.unreported().isEmpty();
+  }
+
   public boolean isSilentFor(Duration time) {
     return silence.compareTo(time) >= 0;
   }

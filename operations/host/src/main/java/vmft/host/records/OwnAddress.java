@@ -8,13 +8,6 @@ import vmft.net.address.Refusals;
 
 /** What the records say against giving a machine an address without a bridge. */
 public final class OwnAddress {
-  /** Whether the replicas that a host starts can have such an address. */
-  public enum Support {
-    YES,
-    LACKS_RIGHTS,
-    /** The host cannot even read the machine's description. */
-    OLD_RELEASE
-  }
 
   private OwnAddress() {}
 
@@ -31,25 +24,15 @@ public final class OwnAddress {
         }
       }
     }
-    return hostsWith(Support.OLD_RELEASE, fleet)
-        .map(it ->
-            "the release on %s needs a bridge for that; upgrade vmft there, or use --publish"
-                .formatted(it))
-        .or(() ->
-            hostsWith(Support.LACKS_RIGHTS, fleet)
-                .filter(it -> detached)
-                .map(it -> Program.named("./vmft host on ") + it + " " + Refusals.LACKS_RIGHTS));
+    return fleet.hosts().stream()
+        .filter(it -> detached && it.takesReplicas() && !it.facts().orElseThrow().addresses())
+        .map(HostRecord::name)
+        .reduce((one, other) -> one + " and " + other)
+        .map(it -> Program.named("./vmft host on ") + it + " " + Refusals.LACKS_RIGHTS);
   }
 
   /** The fixed addresses of a machine, also on a bridge. */
   public static List<IpAddress> of(MachineRecord machine) {
     return machine.described().map(it -> it.blueprint().addresses()).orElse(List.of());
-  }
-
-  private static Optional<String> hostsWith(Support support, Fleet fleet) {
-    return fleet.hosts().stream()
-        .filter(it -> it.takesReplicas() && it.facts().orElseThrow().addresses() == support)
-        .map(HostRecord::name)
-        .reduce((one, other) -> one + " and " + other);
   }
 }

@@ -77,10 +77,10 @@ import vmft.tls.Hosts.Host;
  *   fork                    left (a volume or a store), from (TERM:COUNT)
  *   none, or the kind of    why
  *     an obstacle
- *   running, stopped,       detached, replacing, backups, host-ports, blueprint and next (digests).
- *     removed                 The arbiter frees the text of next after its grace period
+ *   running, stopped,       detached, replacing, backups, host-ports, blueprint and next (digests),
+ *     removed                 release. The arbiter frees the text of next after its grace period
  *   host                    votes, witness, draining, free (MiB), gateway, aside, arbiter, files,
- *                           clone, addresses, tx; disk (mount point) with its state, room (MiB) and
+ *                           clone, addresses, v (release); disk (mount point) with its state, room (MiB) and
  *                           found (the last damage, in ms since 1970)
  *   links                   unreached, strays; each has up to 12 checksums of names
  * </pre>
@@ -188,7 +188,8 @@ public final class Records {
             .put("backups", next.backups() > 1 ? next.backups() : "")
             .put("host-ports", next.hostPorts().ranges().isEmpty() ? "" : next.hostPorts())
             .put("blueprint", Texts.digest(encode(next.blueprint())))
-            .put("next", next.next().map(it -> Texts.digest(encode(it))).orElse(""));
+            .put("next", next.next().map(it -> Texts.digest(encode(it))).orElse(""))
+            .put("release", next.release() > 0 ? next.release() : "");
     return new Write(
         new Term(key(seen.name() + WANT), next.version()),
         text.toString(),
@@ -501,6 +502,7 @@ public final class Records {
                 blueprint,
                 fields.flag("replacing"),
                 Optional.ofNullable(blueprints.get(fields.get("next"))),
+                fields.number("release"),
                 fields.number("backups") > 1 ? 2 : 1,
                 hostPorts(fields.get("host-ports"))))
         .findFirst();

@@ -43,7 +43,9 @@ public enum Setting {
   KEEP_DEAD("--keep-dead"),
   // These settings apply if the guest is a disk. The card's name replaces the one in VIRTIO.
   BOOT_ENTRY("--boot-entry"),
-  CARD_NAME("--card-name");
+  CARD_NAME("--card-name"),
+  /** A {@link BootWish}. Only a request has this setting; a blueprint has it in {@link #APPEND}. */
+  WISH("its release");
 
   public static final String YES = "yes";
   public static final String NO = "no";

@@ -51,7 +51,7 @@ public final class ProvidedImage {
     long stated = new ProvidedImage(image).statedBytes();
     long recorded = recordedBytes(path);
     require(path, image, stated, "is cut short: its file system or partition table has");
-    require(path, image, recorded, "is cut short: the complete copy had");
+    requireRecordedSize(path, image);
     if (stated == 0 && recorded == 0) {
       require(
           path,
@@ -64,6 +64,11 @@ public final class ProvidedImage {
         image,
         Math.ceilDiv(image.bytes(), SECTOR) * SECTOR,
         "is cut short: whole sectors would have");
+  }
+
+  /** Refuses a file that is shorter than {@link #recordSize} has noted. */
+  public static void requireRecordedSize(Path path, BlockStore image) {
+    require(path, image, recordedBytes(path), "is cut short: the complete copy had");
   }
 
   private static void require(Path path, BlockStore image, long bytes, String problem) {

@@ -226,4 +226,22 @@ class CopiesTest {
     assertThat(((Change.Refuse) recover(new Situation(), false, torn)).why())
         .contains("still copying");
   }
+
+  @Test
+  void machineBootsWithoutASilenceOnceBothHostsHaveReportedTheEndOfTheirReplicas() {
+    reports("a", 10);
+    assertThat(hosts.passes(2).step(here("a"))).isEqualTo(new Wait(Reason.NO_ANSWER));
+
+    reports("b", 10);
+    assertThat(step("a", 10)).isInstanceOf(NextStep.Start.class);
+    assertThat(step("b", 10)).isEqualTo(new Wait(Reason.TURN));
+  }
+
+  @Test
+  void reportOfARunningBackupEndsNothing() {
+    saysWhileItRuns("b", 10);
+    reports("a", 10);
+
+    assertThat(hosts.passes(2).machine().hasEnded()).isFalse();
+  }
 }

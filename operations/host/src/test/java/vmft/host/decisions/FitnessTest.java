@@ -53,6 +53,7 @@ class FitnessTest {
     return new Placement(
             at.fleet(),
             at.machine(),
+            false,
             Situation.here(host),
             Optional.of(at.status(ReplicaState.UNPROTECTED)),
             Duration.ZERO,

@@ -46,7 +46,7 @@ class HeadStartTest {
     ", 20, false",
     "waiting, 19, true",
     "starting, 0, false",
-    "failed, 20, false"
+    "failed, 0, false"
   })
   void firstHostWaitsUntilAServiceRunsOrTheLimitPasses(String state, long seconds, boolean waits) {
     assertThat(waits(booted(SERVICES), 0, state, seconds)).isEqualTo(waits);

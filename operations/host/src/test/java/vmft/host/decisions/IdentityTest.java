@@ -20,13 +20,11 @@ class IdentityTest {
     "the others disagree,                UNCONFIRMED, HERE ELSEWHERE,      CLONE",
     "vmft host does not run,             UNCONFIRMED, SAME_SOURCE SILENT,  PRESUMED",
     "the host has moved,                 UNCONFIRMED, NEW_ADDRESS NOBODY,  MOVED",
-    "a clone outlasts its host,          CLONE,       NEW_ADDRESS UNKNOWN, CLONE",
+    "a clone outlasts its host,          CLONE,       NEW_ADDRESS SILENT,  CLONE",
     "a clone gets the address,           CLONE,       HERE HERE,           HOST",
     "the host loses its address,         HOST,        ELSEWHERE ELSEWHERE, CLONE",
     "the host loses its links,           HOST,        NOBODY SILENT,       HOST",
-    "only this host is upgraded,         UNCONFIRMED, UNKNOWN SILENT,      HOST",
-    "an upgraded host knows better,      UNCONFIRMED, UNKNOWN NOBODY,      UNREACHED",
-    "that host fails later,              UNREACHED,   UNKNOWN SILENT,      UNREACHED",
+    "the other hosts fail later,         UNREACHED,   SILENT SILENT,       UNREACHED",
   })
   void otherHostsDecide(String situation, Identity before, String answers, Identity after) {
     List<Reached> reached = Stream.of(answers.split(" ", -1)).map(Reached::valueOf).toList();

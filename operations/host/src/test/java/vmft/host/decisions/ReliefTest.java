@@ -142,20 +142,11 @@ class ReliefTest {
   }
 
   @Test
-  void hostOfTheLastReleaseAllowsOnlyOneBackup() {
+  void runningMachineCanAskForASecondBackup() {
     UpRequest two = Situation.request(Map.of(), false).withBackups(2);
     assertThat(at.up("a", true, two))
         .isInstanceOfSatisfying(
             Change.Describe.class, it -> assertThat(it.next().backups()).isEqualTo(2));
-
-    at.old.add("w");
-    at.passes(1).write(at.records.vacancy(at.machine()));
-
-    assertThat(at.up("a", true, two))
-        .isInstanceOfSatisfying(
-            Change.Refuse.class, it -> assertThat(it.why()).contains("w runs release 1.0.0"));
-    assertThat(drain(relief(on("b", Pace.PROMPT)), "b")).isEqualTo(Plain.PROCEED);
-    assertThat(stepOf("c")).isInstanceOf(NextStep.Wait.class);
   }
 
   @Test

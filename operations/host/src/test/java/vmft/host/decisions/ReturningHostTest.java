@@ -34,6 +34,7 @@ class ReturningHostTest {
     return new Placement(
                 at.fleet(),
                 at.machine(),
+                false,
                 Situation.here(host),
                 Optional.of(at.status(ReplicaState.UNPROTECTED, roster)),
                 Duration.ofSeconds(vacantSeconds),

@@ -14,7 +14,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostDisk.State;
 import vmft.host.records.HostFacts;
-import vmft.host.records.OwnAddress;
 import vmft.host.records.Reach;
 import vmft.host.records.Setting;
 import vmft.host.records.Situation;
@@ -37,10 +36,10 @@ class SickDiskTest {
             disk,
             false,
             0,
-            OwnAddress.Support.YES,
+            true,
             false,
-            HostFacts.Amd64.YES,
-            true);
+            true,
+            "2.0.0");
     at.write(at.records.host(at.fleet().host(host).orElseThrow(), facts));
   }
 

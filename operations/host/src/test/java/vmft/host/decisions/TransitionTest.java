@@ -25,7 +25,7 @@ class TransitionTest {
   @Test
   void lostMachineBootsOnlyWhileItIsSilent() {
     assertThatThrownBy(() -> bootsOn("b", Reliance.DESCRIPTION_AND_SILENCE))
-        .hasMessageStartingWith("the state allows");
+        .hasMessageStartingWith("memory is given up only");
     hosts.passes(15);
     assertThatThrownBy(() -> bootsOn("b", Reliance.DESCRIPTION))
         .hasMessageStartingWith("memory is given up only");

@@ -9,9 +9,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import vmft.host.records.Blueprint;
+import vmft.host.records.BootWish;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
@@ -21,6 +23,7 @@ import vmft.host.records.MachineRecord;
 import vmft.host.records.Setting;
 import vmft.host.records.Situation;
 import vmft.machine.Architecture;
+import vmft.mail.ServicesReport;
 import vmft.net.LoopbackPorts;
 
 class UpTest {
@@ -191,16 +194,6 @@ class UpTest {
   }
 
   @Test
-  void noMachineBecomesAmd64WhileAHostIsOlder() {
-    Situation at = new Situation();
-    at.old.add("c");
-
-    assertThat(refusal(at.passes(1).up("a", false, forAmd64(SERVICES))))
-        .startsWith("c runs release 1.1 or earlier");
-    assertThat(at.fleet().obstacleToAmd64()).contains("c runs release 1.1 or earlier");
-  }
-
-  @Test
   void machineKeepsItsArchitecture() {
     Situation off = Situation.protectedWith(Map.of()).claimed("off");
 
@@ -339,5 +332,59 @@ class UpTest {
 
     assertThat(refusal(removed.up("a", false, Situation.request(Map.of(), false))))
         .contains("has removed bank meanwhile");
+  }
+
+  @Test
+  void bootRunsTheVolumesReleaseUnlessTheCommandBringsAnother() {
+    Blueprint guest =
+        Situation.blueprint(
+            Map.of(Setting.GUEST, "same", Setting.SERVICES, "main=0", Setting.APPEND, "quiet"));
+    Blueprint old = BootWish.staged("old").in(guest);
+    Function<Blueprint, String> arguments =
+        it ->
+            new UpRequest(
+                    Map.of(Setting.MEMORY, "600"),
+                    Optional.of(it),
+                    true,
+                    true,
+                    false,
+                    Set.of(),
+                    false)
+                .applyTo(old, true)
+                .get(Setting.APPEND)
+                .orElseThrow();
+
+    assertThat(arguments.apply(BootWish.offered("new").in(guest)))
+        .isEqualTo("vmft.wish=none quiet");
+    assertThat(arguments.apply(BootWish.offered("new").in(guest.with(Setting.GUEST, "other"))))
+        .isEqualTo("vmft.wish=offered.new quiet");
+    assertThat(arguments.apply(BootWish.built("new", false, false).in(guest)))
+        .isEqualTo("vmft.wish=built.new quiet");
+    assertThat(UpRequest.DETACHED.with(Setting.APPEND, "quiet").differences(old)).isEmpty();
+  }
+
+  @Test
+  void hostsDescribeAnAnnouncedUpdateOnlyOnceItsReleaseWorks() {
+    Blueprint old =
+        Situation.blueprint(
+            Map.of(Setting.SERVICES, "main=0", Setting.PUBLISH, "0.0.0.0:80:80/tcp"));
+    Blueprint next = old.with(Setting.PUBLISH, "127.0.0.1:80:80/tcp");
+    Description announced =
+        new Description(1, Description.Wanted.RUNNING, true, old)
+            .announcing(next, 3)
+            .changed(Description.Wanted.STOPPED);
+    MachineRecord machine = MachineRecord.unclaimed("web", Optional.of(announced));
+    Function<ServicesReport.Version, Optional<Blueprint>> described =
+        report ->
+            Change.follow(machine, report) instanceof Change.Describe it
+                ? Optional.of(it.next().blueprint())
+                : Optional.empty();
+
+    assertThat(described.apply(new ServicesReport.Version(2, Map.of(), null, null))).isEmpty();
+    assertThat(described.apply(new ServicesReport.Version(3, Map.of(), "main", null))).isEmpty();
+    assertThat(described.apply(new ServicesReport.Version(3, Map.of(), null, "it exited")))
+        .isEmpty();
+    assertThat(described.apply(new ServicesReport.Version(3, Map.of(), null, null))).contains(next);
+    assertThat(described.apply(new ServicesReport.Version(4, Map.of(), null, null))).contains(old);
   }
 }

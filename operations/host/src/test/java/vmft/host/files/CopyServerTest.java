@@ -2,7 +2,9 @@ package vmft.host.files;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -28,15 +30,14 @@ import vmft.host.records.Progress;
 import vmft.host.records.Setting;
 import vmft.host.records.Situation;
 import vmft.machine.MachineConfig;
-import vmft.nbd.store.BlockStore;
-import vmft.nbd.store.FileStore;
+import vmft.run.Clearance;
 import vmft.setup.Engine;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
 
 /** Host b fetches the real files of a stopped machine from host a. */
 class CopyServerTest {
-  private static final int BYTES = VolumeDelta.RANGE + 1_000_448;
+  private static final int BYTES = (32 << 20) + 1_000_448;
   private static final TlsSettings TLS = TlsSettings.LOCAL_ONLY;
 
   private final Hosts hosts = Hosts.create("a", List.of(new Hosts.Host("a", "127.0.0.1")));
@@ -67,6 +68,10 @@ class CopyServerTest {
         Files.createDirectories(a.store(bank, "s").path()).resolve("1-0-7.log"), "log");
     b.recycleCopy(bank, Optional.empty(), "own");
     scribble(b.volume(bank, "own"), 2);
+    listen();
+  }
+
+  private void listen() throws IOException {
     server =
         new CopyServer(new Neighbours(hosts, TLS, () -> Fleet.NONE), name -> a)
             .listen(new HostAndPort("127.0.0.1", 0), TLS);
@@ -104,7 +109,7 @@ class CopyServerTest {
     RemoteOriginal original = open(hosts, volume, "s");
     assertThat(original.hasSavedMemory()).isFalse();
 
-    original.copyTo(own(Optional.of("t"), Optional.empty()));
+    original.copyTo(own(Optional.of("t"), Optional.empty()), Optional.empty(), Clearance.NONE);
 
     assertThat(Files.mismatch(a.volume(bank, volume), b.volume(bank, "own"))).isEqualTo(-1);
     assertThat(b.progress(bank, Item.COPY, "own")).isEqualTo(new Progress(3, 77));
@@ -120,11 +125,45 @@ class CopyServerTest {
     Files.writeString(a.saved(bank, "r"), "other memory");
     KeptCopy own = own(Optional.empty(), Optional.of("r"));
 
-    assertThatThrownBy(() -> original.copyTo(own)).hasMessageContaining("have changed");
+    assertThatThrownBy(() -> original.copyTo(own, Optional.empty(), Clearance.NONE))
+        .hasMessageContaining("have changed");
     assertThat(b.list(bank, Item.SAVED)).isEmpty();
 
-    open(hosts, volume, "s").copyTo(own);
+    open(hosts, volume, "s").copyTo(own, Optional.empty(), Clearance.NONE);
     assertThat(b.saved(bank, "r")).hasContent("other memory");
+  }
+
+  @Test
+  void olderVolumeIsOverwrittenOnlyWhenTheOtherHostIsNoLongerNeeded() throws IOException {
+    Files.writeString(a.saved(bank, "r"), "memory");
+    for (String recycled : List.of("own", "own1")) { // the second has checksums
+      String id = recycled + "1";
+      scribble(a.volume(bank, volume), id.length());
+      KeptCopy own = new KeptCopy(bank, Optional.of(id), Optional.empty(), Optional.of("r"));
+
+      open(hosts, volume, "s")
+          .copyTo(
+              own,
+              Optional.of(recycled),
+              () -> {
+                server.close();
+                b.recycleCopy(bank, Optional.of(recycled), id);
+              });
+
+      assertThat(Files.mismatch(a.volume(bank, volume), b.volume(bank, id))).isEqualTo(-1);
+      assertThat(b.saved(bank, "r")).hasContent("memory");
+      listen();
+    }
+  }
+
+  @Test
+  void olderFilesStayIfTheOtherHostHasDied() throws IOException {
+    RemoteOriginal original = open(hosts, volume, "s");
+    Files.delete(a.volume(bank, volume));
+    KeptCopy own = own(Optional.of("t"), Optional.empty());
+
+    assertThatIOException()
+        .isThrownBy(() -> original.copyTo(own, Optional.of("own"), () -> fail("it has cleared")));
   }
 
   @Test
@@ -137,16 +176,5 @@ class CopyServerTest {
     Files.writeString(a.volume(bank, volume), "half a restore");
 
     assertThatThrownBy(() -> open(hosts, volume, "s")).hasMessageContaining("complete volume");
-  }
-
-  @Test
-  void olderReleasesLevelAVolumeWithDigests() throws IOException {
-    try (BlockStore original = FileStore.open(a.volume(bank, volume), true);
-        BlockStore own = FileStore.open(b.volume(bank, "own"), false)) {
-      VolumeDelta.level(
-          (offset, digests) -> VolumeDelta.differences(original, offset, digests).readAllBytes(),
-          own);
-    }
-    assertThat(Files.mismatch(a.volume(bank, volume), b.volume(bank, "own"))).isEqualTo(-1);
   }
 }

@@ -42,8 +42,7 @@ class OwnAddressTest {
   }
 
   @Test
-  void namesHostsThatAreTooOldOrLackRights() {
-    assertThat(obstacleIfHostSays("")).startsWith("the release on b needs a bridge");
+  void namesHostsThatLackRights() {
     assertThat(obstacleIfHostSays("denied")).startsWith("./vmft host on b lacks CAP_NET_ADMIN");
   }
 

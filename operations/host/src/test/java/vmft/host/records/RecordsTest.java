@@ -145,6 +145,7 @@ class RecordsTest {
             Situation.blueprint(Situation.VOLUME),
             true,
             Optional.empty(),
+            0,
             2,
             LoopbackPorts.NONE);
     hosts.write(hosts.records.describe(hosts.machine(), replacing, Records.Reliance.NOTHING));

@@ -45,16 +45,11 @@ public final class Situation {
   private final TermTable table = new TermTable(() -> TimeUnit.SECONDS.toNanos(seconds));
   private final Map<String, Blueprint> blueprints = new HashMap<>();
 
-  /**
-   * The hosts that {@link #passes} gives a server for files; the others are like older releases.
-   */
+  /** The hosts that {@link #passes} gives a server for files. */
   public final Set<String> offerFiles = new HashSet<>();
 
   /** The hosts that no longer repeat their records. */
   public final Set<String> down = new HashSet<>();
-
-  /** The hosts that {@link #passes} gives release 1.0.0. */
-  public final Set<String> old = new HashSet<>();
 
   public Situation() {
     passes(0);
@@ -146,10 +141,10 @@ public final class Situation {
         Optional.empty(),
         false,
         gateway.isEmpty() ? 0 : 7500,
-        old.contains(host) ? OwnAddress.Support.OLD_RELEASE : OwnAddress.Support.YES,
+        true,
         false,
-        old.contains(host) ? HostFacts.Amd64.OLD_RELEASE : HostFacts.Amd64.YES,
-        !old.contains(host));
+        true,
+        "2.0.0");
   }
 
   public static HostAndPort at(String host) {
@@ -195,7 +190,16 @@ public final class Situation {
   }
 
   public NextStep step(Inventory here, boolean invited, Optional<ReplicaStatus> holder) {
-    return new Placement(fleet(), machine(), here, holder, Duration.ZERO, 0, invited, false)
+    return new Placement(
+            fleet(),
+            machine(),
+            machine().hasEnded(),
+            here,
+            holder,
+            Duration.ZERO,
+            0,
+            invited,
+            false)
         .nextStep();
   }
 

@@ -259,8 +259,7 @@ public final class ComposeFile {
       } else {
         kind =
             Files.isDirectory(bind.source())
-                ? Program.named(
-                    "Data, which the machine imports only once; after that, use ./vmft cp")
+                ? Program.named("Data, whose files follow the host until a service changes them")
                 : "Copied at each 'up', until a service changes it";
       }
       kinds.computeIfAbsent(kind, it -> new TreeSet<>()).add(bind.written());

@@ -59,6 +59,8 @@ final class LifecycleSection {
         policy.isMissing() ? service.get("restart") : policy.withLiteral(restartOf(policy));
     String word = restart.textOr("");
     Restart afterEnd = restart.read(it -> restart(it, word), Restart.DEFAULT);
+    Value update = service.get("deploy").get("update_config");
+    boolean startsFirst = update.read(LifecycleSection::startsFirst, false);
     return new Lifecycle(
         dependencies,
         afterEnd,
@@ -71,13 +73,28 @@ final class LifecycleSection {
         service.get("stop_grace_period").duration(Lifecycle.USUAL.stopTime()),
         service.get("post_start").each(LifecycleSection::hook),
         service.get("pre_stop").each(LifecycleSection::hook),
-        service.get("deploy").get("update_config").read(LifecycleSection::startsFirst, false));
+        startsFirst,
+        update.read(it -> withdraws(it.get("failure_action"), startsFirst), false));
+  }
+
+  private static boolean withdraws(Value action, boolean startsFirst) {
+    return switch (action.textOr(startsFirst ? "rollback" : "pause")) {
+      case "rollback" -> true;
+      case "pause" -> false;
+      case "continue" -> {
+        action.ignore("an update pauses at a service that fails");
+        yield false;
+      }
+      default ->
+          throw action.refuse("expected rollback, pause or continue, found '%s'", action.text());
+    };
   }
 
   private static boolean startsFirst(Value config) {
-    List<String> others =
-        List.of("parallelism", "delay", "failure_action", "monitor", "max_failure_ratio");
-    config.withOnly(Stream.concat(Stream.of("order"), others.stream()).toArray(String[]::new));
+    List<String> others = List.of("parallelism", "delay", "monitor", "max_failure_ratio");
+    config.withOnly(
+        Stream.concat(Stream.of("order", "failure_action"), others.stream())
+            .toArray(String[]::new));
     others.forEach(it -> config.get(it).ignore("services are updated one after the other"));
     Value order = config.get("order");
     return order.checked(() -> Lifecycle.isStartFirst(order.textOr("stop-first")));

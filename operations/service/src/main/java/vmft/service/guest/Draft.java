@@ -19,8 +19,8 @@ import vmft.service.image.Layer;
 import vmft.service.image.Part;
 
 /**
- * An application whose images have been found. It becomes a new guest, or the next version of the
- * services in a running one.
+ * An application whose images have been found. It becomes a new guest, or the next release of a
+ * running one.
  */
 public final class Draft {
   /**
@@ -60,6 +60,13 @@ public final class Draft {
     this.runtime = runtime;
   }
 
+  /** Drafts a release whose parts the guest has. It reads, fetches and builds nothing. */
+  public static Draft of(Release release, String name, Processor processor) {
+    Parts parts = new Parts(release.files(), _ -> false, _ -> {});
+    return new Draft(
+        name, processor, release.application(), release.images(), parts, Optional.empty());
+  }
+
   public Application application() {
     return application;
   }
@@ -70,9 +77,7 @@ public final class Draft {
 
   /** A word {@code SERVICE=IMAGE} for each service. */
   public String imageNames() {
-    return application.services().stream()
-        .map(it -> it.name() + "=" + Plan.imageOf(it, images.get(it.name())))
-        .collect(Collectors.joining(" "));
+    return Release.imageNames(application, images);
   }
 
   boolean translates() {
@@ -98,7 +103,7 @@ public final class Draft {
 
   private static VmftException lacksImage() {
     return VmftException.badInput(
-        "this change needs a boot with the image; change the service and the machine in separate commands, or repeat all options of the service");
+        "this change needs a new guest, and so the images; repeat --container, --package or --file");
   }
 
   /**
@@ -109,21 +114,34 @@ public final class Draft {
         new Settings(hostname(), processor, application, images, parts, numbers).files();
     String digest = Names.digest(files.toString());
     files.merge(".machine", Shell.variable("digest", digest), String::concat);
+    Release release = Release.of(application, images, parts);
+    files.put(".recipe", Json.line(release)); // the runtime of vmft 1.3 hands this file back, too
+    files.put(".boot", "processor=%s %s\n".formatted(processor, words(ownFacts())));
     if (!application.routed()) {
-      files.put(".recipe", Json.line(Recipe.of(application, images.get(Application.ONLY), parts)));
+      files.put(".named", release.namedOptions());
     }
     return new Version(
-        files, digest, StreamSupport.stream(parts.keys().spliterator(), false).toList());
+        release, files, digest, StreamSupport.stream(parts.keys().spliterator(), false).toList());
   }
 
-  /** What only a boot changes, as words {@code KEY=VALUE}. */
-  Map<String, String> bootFacts() throws IOException {
+  static String words(Map<String, String> facts) {
+    return facts.entrySet().stream().map(Object::toString).collect(Collectors.joining(" "));
+  }
+
+  /** Those of the {@link #bootFacts} that do not depend on the runtime. */
+  private Map<String, String> ownFacts() {
     Map<String, String> facts = new TreeMap<>();
     facts.put(KIND, FORMAT + (application.routed() ? "-compose" : "-single"));
     facts.put(SYSCTLS, Names.digest(application.sysctls().toString()));
     if (translates()) {
       facts.put(TRANSLATOR, "yes");
     }
+    return facts;
+  }
+
+  /** What only a boot changes, as words {@code KEY=VALUE}. */
+  Map<String, String> bootFacts() throws IOException {
+    Map<String, String> facts = ownFacts();
     if (runtime.isPresent()) {
       facts.put(KERNEL, runtime.get().property("kernel-version").replace(' ', '_'));
       facts.put(
@@ -132,24 +150,22 @@ public final class Draft {
     return facts;
   }
 
+  /** Whether a guest with these {@link #bootFacts} has to boot for other settings of its kernel. */
+  public boolean hasOtherSysctlsThan(Map<String, String> ofGuest) {
+    return !ownFacts().get(SYSCTLS).equals(ofGuest.get(SYSCTLS));
+  }
+
   /**
-   * What a running guest cannot change, in the operator's words.
+   * What only a new guest changes, in the operator's words.
    *
    * @param ofGuest its {@link #bootFacts}
    * @param wantsKernel whether another kernel counts
    */
-  public List<String> reasonsToBoot(Map<String, String> ofGuest, boolean wantsKernel)
+  public List<String> reasonsForNewGuest(Map<String, String> ofGuest, boolean wantsKernel)
       throws IOException {
     Map<String, String> words =
         Map.of(
-            KIND,
-            "the kind of its services",
-            SYSCTLS,
-            "--sysctl",
-            TRANSLATOR,
-            "its translator",
-            KERNEL,
-            "its kernel");
+            KIND, "the kind of its services", TRANSLATOR, "its translator", KERNEL, "its kernel");
     return bootFacts().entrySet().stream()
         .filter(it -> !it.getValue().equals(ofGuest.get(it.getKey())))
         .map(Map.Entry::getKey)

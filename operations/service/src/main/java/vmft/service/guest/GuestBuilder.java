@@ -28,6 +28,7 @@ import vmft.core.Folders;
 import vmft.core.VmftException;
 import vmft.service.Application;
 import vmft.service.ArchitectureChoice;
+import vmft.service.Mount;
 import vmft.service.Names;
 import vmft.service.Processor;
 import vmft.service.Progress;
@@ -68,11 +69,18 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
   }
 
   /**
+   * What a draft takes from the release that it amends.
+   *
+   * @param renewed the services whose images are found anew
+   * @param copies the only files of this host that the draft has anew
+   */
+  public record Base(Release release, Set<String> renewed, List<Mount.Copy> copies) {}
+
+  /**
    * Fetches the images first, because most mistakes are there.
    *
    * @param name becomes the host name
    * @param refresh whether to look for newer packages
-   * @param kept the recipe whose copies stay as the guest has them
    * @throws VmftException with one line for wrong input
    */
   public Draft draft(
@@ -80,16 +88,38 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
       Application application,
       ArchitectureChoice first,
       boolean refresh,
-      Optional<Recipe> kept)
+      Optional<Base> base)
       throws IOException, InterruptedException {
-    ServiceImages found = ServiceImages.gather(application, first, cache, progress);
+    Map<String, Image> images = new HashMap<>();
+    base.ifPresent(it -> {
+      images.putAll(it.release.images());
+      images.keySet().removeAll(it.renewed);
+    });
+    List<Service> renewed =
+        application.services().stream().filter(it -> !images.containsKey(it.name())).toList();
+    ServiceImages found =
+        ServiceImages.gather(application.withServices(renewed), first, cache, progress);
     Processor processor = found.choice().processor();
-    Map<String, Image> images = new HashMap<>(found.images());
-    boolean translates = !found.translated().isEmpty();
-    for (Service service : kept.isEmpty() ? application.services() : List.<Service>of()) {
+    images.putAll(found.images());
+    boolean translates = images.values().stream().anyMatch(it -> it.processor() != processor);
+    for (Service service : application.services()) {
+      List<Mount> mounts = base.map(it -> List.<Mount>copyOf(it.copies)).orElse(service.mounts());
       CopiedPrograms.check(
-          service, translates ? Set.of(Processor.values()) : Set.of(processor), progress);
-      CopiedLinks.check(service.mounts(), progress);
+          service.with(service.source(), service.launch(), mounts),
+          translates ? Set.of(Processor.values()) : Set.of(processor),
+          progress);
+      CopiedLinks.check(mounts, progress);
+    }
+    Parts own =
+        new Parts(
+            base.map(it -> it.release.files()).orElse(Map.of()),
+            path ->
+                base.stream()
+                    .allMatch(
+                        it -> it.copies.stream().anyMatch(copy -> copy.source().equals(path))),
+            progress);
+    if (renewed.isEmpty()) {
+      return new Draft(name, processor, application, images, own, Optional.empty());
     }
     progress.note(found.choice().line(name, translates, found.allHaveAmd64()));
     for (String service : found.translated()) {
@@ -100,7 +130,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
                   Processor.TRANSLATED));
     }
     List<String> packages = new ArrayList<>();
-    for (Service service : application.services()) {
+    for (Service service : renewed) {
       if (service.source() instanceof Service.Packages named) {
         packages.addAll(named.withTools());
       }
@@ -114,26 +144,10 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
               processor,
               List.of(layer),
               Image.Config.withEnvironment(PACKAGE_ENVIRONMENT));
-      application.services().forEach(service -> images.putIfAbsent(service.name(), image));
+      renewed.forEach(service -> images.putIfAbsent(service.name(), image));
     }
-    Parts own = new Parts(kept.map(Recipe::keptCopies).orElse(Map.of()), progress);
     return new Draft(
         name, processor, application, images, own, Optional.of(new RuntimeFolder(parts.runtime())));
-  }
-
-  /**
-   * Drafts a service that keeps the image and the copies that its guest has. It fetches and builds
-   * nothing.
-   */
-  public Draft draftLike(Recipe kept, String name, Application application, Processor processor) {
-    Map<String, Image> images = Map.of(Application.ONLY, kept.keptImage());
-    return new Draft(
-        name,
-        processor,
-        application,
-        images,
-        new Parts(kept.keptCopies(), progress),
-        Optional.empty());
   }
 
   /** Returns a file with one part for a running guest. It lasts while the cache is open. */
@@ -163,8 +177,13 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     return new Layer("sha256:" + FileDigest.of(file), file);
   }
 
-  /** Returns a folder with a {@code guest.properties}, which never changes. */
-  public Path build(Draft draft, Defaults defaults) throws IOException, InterruptedException {
+  /**
+   * Returns a folder with a {@code guest.properties}, which never changes.
+   *
+   * @param publishes whether the ports of the application are defaults, too
+   */
+  public Path build(Draft draft, Defaults defaults, boolean publishes)
+      throws IOException, InterruptedException {
     String name = draft.name;
     Path runtime = draft.runtime().path();
     Version version = draft.version(Map.of());
@@ -174,7 +193,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     version.files().forEach((path, text) -> files.put("built-in/" + path, text.getBytes(UTF_8)));
     files.put("services/.runtime", addRuntime(draft, version, disk).getBytes(UTF_8));
     byte[] settings = archive(draft.hostname(), files);
-    String properties = properties(draft, defaults);
+    String properties = properties(draft, defaults, publishes);
     String key =
         Names.digest(
             String.join(
@@ -220,10 +239,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
       disk.add(Parts.keyOf(layer), layer);
       translator = Parts.folderOf(Parts.keyOf(layer));
     }
-    String boot =
-        draft.bootFacts().entrySet().stream()
-            .map(Object::toString)
-            .collect(Collectors.joining(" "));
+    String boot = Draft.words(draft.bootFacts());
     return Shell.variable("runtime", Parts.keyOf(programs))
         + Shell.variable("translator", translator)
         + Shell.variable("boot", boot)
@@ -273,12 +289,13 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     return bytes.toByteArray();
   }
 
-  private static String properties(Draft draft, Defaults defaults) throws IOException {
+  private static String properties(Draft draft, Defaults defaults, boolean publishes)
+      throws IOException {
     Application application = draft.application;
     int memory = defaults.memoryMiB().orElse(usualMemoryMiB(application));
     Stream<String> ports =
         Stream.concat(
-            application.ports().stream().map(Application.Port::publication),
+            application.ports().stream().filter(_ -> publishes).map(Application.Port::publication),
             defaults.ports().stream());
     return """
     kernel=%s
@@ -286,7 +303,7 @@ public record GuestBuilder(BuildCache cache, Progress progress) {
     container-disk=%s
     append=%s quiet
     memory-mib=%d
-    understands=address,address6,balloon,base,volume
+    understands=address,address6,balloon,volume,wish
     kernel-version=%s
     service.images=%s
     service.routed=%s

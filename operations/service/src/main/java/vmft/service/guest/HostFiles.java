@@ -1,6 +1,5 @@
 package vmft.service.guest;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,16 +24,13 @@ final class HostFiles {
 
   /** Where the guest has the host's version. A folder and a part of it are packed once. */
   String sourceOf(Bind bind) {
-    Path whole = Files.exists(bind.source()) ? around(bind).get(0).source() : bind.source();
+    Path whole = parts.exists(bind.source()) ? around(bind).get(0).source() : bind.source();
     return Parts.folderOf(parts.add(whole, true)) + "/content" + part(whole, bind);
   }
 
-  /**
-   * What a container needs to be replaced for. Read-only files change in place, and a folder with
-   * data ignores the host.
-   */
+  /** What a container needs to be replaced for. Read-only files and folders change in place. */
   String identityOf(Bind bind) {
-    boolean isFile = Files.isRegularFile(bind.source());
+    boolean isFile = parts.isFile(bind.source());
     return bind.isSecret() || (isFile && !bind.readOnly())
         ? parts.keyOf(bind.source(), true)
         : isFile ? "file" : "folder";
@@ -50,7 +46,7 @@ final class HostFiles {
     return places.values().stream()
         .sorted(
             Comparator.comparing(Bind::readOnly)
-                .thenComparing(it -> Files.isRegularFile(it.source()))
+                .thenComparing(it -> parts.isFile(it.source()))
                 .thenComparing(Bind::place, Comparator.reverseOrder()))
         .map(this::importOf);
   }
@@ -63,7 +59,7 @@ final class HostFiles {
                 bind.written(),
                 bind.readOnly() ? "ro" : "rw",
                 sourceOf(bind),
-                Files.exists(bind.source()) ? "present" : "missing"));
+                parts.exists(bind.source()) ? "present" : "missing"));
     around(bind).stream()
         .map(it -> it.overlay() + "/files/content" + part(it.source(), bind))
         .distinct()
@@ -84,10 +80,8 @@ final class HostFiles {
   }
 
   /** Whether a path lies in a folder without passing a symbolic link, which may lead anywhere. */
-  private static boolean isInside(Path path, Path folder) {
+  private boolean isInside(Path path, Path folder) {
     return path.equals(folder)
-        || (path.startsWith(folder)
-            && !Files.isSymbolicLink(path)
-            && isInside(path.getParent(), folder));
+        || (path.startsWith(folder) && !parts.isLink(path) && isInside(path.getParent(), folder));
   }
 }

@@ -28,7 +28,7 @@ import vmft.service.Sysctls;
 import vmft.service.image.Image;
 import vmft.service.image.Layer;
 
-/** Writes one version of a guest's services, which {@code guest-images/runtime/container} reads. */
+/** Writes one release of a guest's services, which {@code guest-images/runtime/container} reads. */
 final class Settings {
   private static final String USUAL_PATH =
       "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -104,17 +104,21 @@ final class Settings {
         files.put(folder + "dnsmasq.conf", new NameServer(routes, service).settings());
       }
     }
+    String withdrawing =
+        application.services().stream()
+            .filter(it -> it.lifecycle().withdraws())
+            .map(Service::name)
+            .collect(Collectors.joining(" "));
     files.put(
         ".machine",
-        variable(
-                "services",
-                application.services().stream().map(Service::name).collect(Collectors.joining(" ")))
+        variable("services", String.join(" ", application.names()))
             + variable("modules", String.join(" ", modules))
             + variable(
                 "numbers",
                 routes.numbers().entrySet().stream()
                     .map(Object::toString)
                     .collect(Collectors.joining(" ")))
+            + (withdrawing.isEmpty() ? "" : variable("withdraws", withdrawing))
             + function("import_all", mounts.imports())
             + variable("parts", String.join(" ", parts.keys())));
     files.put(

@@ -11,13 +11,14 @@ import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
 /**
- * One version of a guest's services; see {@code guest-images/runtime/versions}.
+ * A {@link Release} as the files that a guest gets; see {@code guest-images/runtime/releases}.
  *
  * @param files their texts by their paths. They have the secrets
  * @param digest changes with anything that the guest would notice
  * @param parts the keys of its layers and copies
  */
-public record Version(Map<String, String> files, String digest, List<String> parts) {
+public record Version(
+    Release release, Map<String, String> files, String digest, List<String> parts) {
   /** Another one than that of a running container means that the service gets a new one. */
   public String digestOf(String service) {
     return files.get(service + "/plan").replaceFirst("(?s).*\0digest=(\\w+)\0", "$1");

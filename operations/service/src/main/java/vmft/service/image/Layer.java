@@ -1,5 +1,6 @@
 package vmft.service.image;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -12,8 +13,10 @@ import vmft.service.Names;
  * A layer of an image: a tar file in which names that begin with {@code .wh.} delete files of lower
  * layers. Its device files are left out, and so are extended attributes other than file
  * capabilities.
+ *
+ * @param file null if only a guest has the layer
  */
-public record Layer(String key, Path file) implements Part {
+public record Layer(String key, @JsonIgnore Path file) implements Part {
   private static final String WHITEOUT = ".wh.";
   private static final String OPAQUE = ".wh..wh..opq";
 

@@ -391,7 +391,7 @@ final class ComposeFileTest {
 
     assertThat(notes)
         .containsExactly(
-            "Data, which the machine imports only once; after that, use ./vmft cp: ./data, ./data/db",
+            "Data, whose files follow the host until a service changes them: ./data, ./data/db",
             "Data, which starts empty unless the machine has it: ./new",
             "Copied at each 'up', until a service changes it: ./a.conf",
             "Read-only, and copied at each 'up': ./b.conf",

@@ -21,6 +21,7 @@ final class ChangesScriptTest {
       storage=/run/volume name=main title='the service' layers=/run/image
       mount -t tmpfs -o size=1m volume volume
       take_rights() { :; }
+      merge_copies() { :; } # see VolumeProgramsTest
       use() { id=$1 bundle=/run/services/$1 root=/run/services/$1/root; }
       # start ID IMAGE [VERSION]
       start() {
@@ -118,6 +119,19 @@ final class ChangesScriptTest {
                 use main+ && prune_changes && cat volume/changes/main/a/files/order\
                 """))
         .isEqualTo("late\n");
+  }
+
+  @Test
+  void searchThatFailsOrIsKilledDeletesNothing() throws Exception {
+    assertThat(
+            shell(
+                """
+                cd volume && mkdir -p a+old/files b+old/files && echo a >a+old/files/order && echo b >b+old/files/order
+                find() { return 1; }; set_aside a+old >/dev/null
+                find() { exit 137; }; set_aside b+old >/dev/null
+                cat ./*+aside.*/files/order\
+                """))
+        .isEqualTo("a\nb\n");
   }
 
   @Test

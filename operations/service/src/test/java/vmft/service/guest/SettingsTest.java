@@ -69,7 +69,7 @@ final class SettingsTest {
   /** Parts get numbers in place of their keys. */
   private static Map<String, String> files(
       Application application, Map<String, Image> images, Map<String, Integer> numbers) {
-    Parts parts = new Parts(Map.of(), line -> {});
+    Parts parts = new Parts(Map.of(), _ -> true, _ -> {});
     Map<String, String> files =
         new Settings("shop", Processor.RISCV64, application, images, parts, numbers).files();
     int number = 0;
@@ -254,7 +254,7 @@ final class SettingsTest {
   }
 
   private Version version(String compose) throws IOException {
-    return new Version(files(compose, FULL), "", List.of());
+    return new Version(null, files(compose, FULL), "", List.of());
   }
 
   private static Stream<String> changed(Version old, Version next) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -556,23 +557,78 @@ final class SupervisorTest {
         1 launched web+
         1 report
         1 -> db running
-        1 -> web starting
+        1 -> web starting the old container serves, and a new one is on trial beside it
         1 -> #version 1
         1 -> #update runs web
         2 -> check web
         3 -> check web+
         3 checked web+ 0
         3 -> say web+ is healthy
+        3 -> probe web+
+        3 probed web+ 0
         3 -> say web+ has its new version
         3 -> accept web+
         3 step-ended
         3 -> pre-stop web
+        3 -> works
+        3 step-ended
+        3 report
+        3 -> db running
+        3 -> web healthy the old container keeps its connections until it stops
+        3 -> #version 1
+        3 -> #update runs
         4 pre-stop-ended web
         4 -> signal web 15
         4 ended web 0
         4 -> remove web
         4 step-ended
         4 -> tidy
+        """);
+  }
+
+  @Test
+  void jobThatFailsLateWithdrawsTheReleaseOfAServiceThatWaitsForIt() throws Exception {
+    String services =
+        """
+        job: {image: ./%s, restart: "no"}
+        web: {image: ./%1$s, depends_on: {job: {condition: service_completed_successfully}}}
+        """;
+    wish(1, services.formatted("b"));
+    Files.writeString(
+        folder.resolve("v1"), Plan.word("withdraws", true), StandardOpenOption.APPEND);
+    play(
+        services.formatted("a"),
+        """
+        0 -> prepare
+        0 prepared job
+        0 -> launch job
+        0 prepared web
+        0 ended job 0
+        0 -> say job exited with 0
+        0 -> launch web
+        0 launched web
+        1 wish v1
+        1 -> remove job
+        1 step-ended
+        1 -> prepare
+        1 prepared job
+        1 -> launch job
+        1 launched job
+        1 -> probe job
+        11 probed job 0
+        11 -> say job has its new version
+        11 -> accept job
+        11 step-ended
+        13 ended job 1
+        13 -> say job exited with 1
+        13 -> fail job 1
+        13 step-ended
+        13 report
+        13 -> job failed it exited with 1
+        13 -> web running
+        13 -> #version 1
+        13 -> #update failed the new version of web waits for job to be completed, but that exited with 1
+        13 -> sleeps
         """);
   }
 }

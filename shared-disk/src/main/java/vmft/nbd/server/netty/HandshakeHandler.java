@@ -27,9 +27,7 @@ final class HandshakeHandler extends ByteToMessageDecoder {
 
   HandshakeHandler(NbdServer server) {
     this.server = server;
-    this.handshake =
-        new ServerHandshake(
-            server.exports(), server.tls().isPresent(), server.settings().plainClients());
+    this.handshake = new ServerHandshake(server.exports(), server.tls().isPresent());
   }
 
   @Override

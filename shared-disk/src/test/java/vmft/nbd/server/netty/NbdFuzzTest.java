@@ -185,7 +185,7 @@ final class NbdFuzzTest implements FuzzTarget {
     try (Exports exports = new Exports(List.of(export))) {
       while (steps.next()) {
         if (!steps.flag() || sessions.isEmpty()) {
-          ServerHandshake handshake = new ServerHandshake(exports, tls, true);
+          ServerHandshake handshake = new ServerHandshake(exports, tls);
           Optional<Step.Open> open = negotiate(handshake, ByteBuffer.wrap(steps.bytes()));
           try {
             if (open.isPresent()) {

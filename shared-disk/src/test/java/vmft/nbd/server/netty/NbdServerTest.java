@@ -34,6 +34,7 @@ import vmft.nbd.wire.NbdError;
 import vmft.nbd.wire.Option;
 import vmft.nbd.wire.OptionReply;
 import vmft.nbd.wire.Request;
+import vmft.testing.Wait;
 import vmft.tls.TlsSettings;
 
 @Timeout(300)
@@ -74,9 +75,7 @@ final class NbdServerTest {
   }
 
   private void awaitEvent(ServerEvent.Kind kind) {
-    while (events.stream().noneMatch(it -> it.kind() == kind)) {
-      Thread.onSpinWait();
-    }
+    Wait.until(() -> events.stream().anyMatch(it -> it.kind() == kind));
   }
 
   private interface NetworkAction<T> {
@@ -247,9 +246,7 @@ final class NbdServerTest {
       assertThat(begun.await(10, TimeUnit.SECONDS)).isTrue();
       CompletableFuture<Void> closing =
           CompletableFuture.runAsync(server::close, Daemon.executor("test"));
-      while (!refusesConnections()) {
-        Thread.onSpinWait();
-      }
+      Wait.until(() -> refusesConnections());
       assertThat(closing).isNotDone();
       store.release();
       closing.get(20, TimeUnit.SECONDS);
@@ -270,7 +267,7 @@ final class NbdServerTest {
   @Test
   void disconnectsSilentAndExcessClients() throws IOException {
     server.close();
-    start(new ServerSettings(2, 2, Duration.ofSeconds(1), Duration.ofSeconds(2), false));
+    start(new ServerSettings(2, 2, Duration.ofSeconds(1), Duration.ofSeconds(2)));
     try (RawClient open = open();
         RawClient second = open();
         RawClient silent = RawClient.connect(server.address())) {

@@ -1,0 +1,95 @@
+#!/usr/bin/env bash
+# For ReleasesTest: what runs is what the operator has asked for, whatever fails in between.
+# Usage: releases.sh LAUNCHER PORT OTHER-PORT, in an empty folder
+# shellcheck disable=SC2016  # the guest expands its own variables
+set -euxo pipefail
+launcher=$1 other_port=$3
+export XDG_DATA_HOME=$PWD/state VMFT_CERTS=$PWD/none RELEASE=1 PORT=$2
+trap 'vmft logs shop --tail 40; vmft stop shop && vmft remove shop --discard' EXIT
+
+vmft() { "$launcher" "$@" </dev/null; }
+up() { vmft up shop --file compose.yaml --detach "$@"; }
+get() { curl --noproxy '*' -fsm 60 "127.0.0.1:$PORT/$1"; }
+in_service() { vmft exec shop --service "$1" -- busybox sh -c "$2"; }
+
+# says PATTERN COMMAND...; refuses PATTERN COMMAND...
+says() { "${@:2}" >said 2>&1 && tr '\n' ' ' <said | grep -E "$1" || { cat said && return 1; }; }
+refuses() { ! "${@:2}" >said 2>&1 && tr '\n' ' ' <said | grep -E "$1" || { cat said && return 1; }; }
+
+umoci init --layout images && umoci new --image images:box
+umoci raw add-layer --image images:box "$(vmft image --parts --arch amd64 --package busybox-static | tail -n 1)"
+umoci config --image images:box --architecture amd64
+umoci config --image images:box --tag db --config.volume /data
+mkdir www tls && echo old | tee www/page www/gone tls/cert
+cat >compose.yaml <<'END'
+services:
+  db:
+    image: ./images:db
+    init: true
+    environment: [PASSWORD=hush]
+    command: busybox httpd -f ${DB_OPTIONS-}
+    volumes: [./tls:/tls:ro]
+  migrate:
+    image: ./images:box
+    command: [busybox, sh, -c, 'echo schema $RELEASE; [ $RELEASE != broken ]']
+    restart: "no"
+  web:
+    image: ./images:box
+    init: true
+    command: [busybox, sh, -c, 'echo $RELEASE >/www/release; exec busybox httpd ${FOREGROUND--f} -h /www']
+    ports: ["$PORT:80"]
+    volumes: [./www:/www]
+    depends_on: {migrate: {condition: service_completed_successfully}}
+    deploy: {update_config: {failure_action: rollback}}
+END
+up --arch amd64 --memory 256 --volume /volume:64M
+in_service db 'echo teapot >/data/orders && busybox sync'
+
+# A failed release is withdrawn, and no boot or rollback returns to it.
+RELEASE=broken refuses 'schema broken.*release 0 runs again' up
+RELEASE=2 FOREGROUND='' refuses 'web exited with 0.*release 0 runs again' up
+vmft restart shop --hard
+[[ $(get release) == 1 ]]
+says 'to release 0, which changes nothing' vmft rollback shop --dry-run
+
+# A writable folder follows the host, except where the service has changed a file.
+echo new >www/page && RELEASE=2 up
+[[ "$(get release) $(get page)" == '2 new' ]]
+export RELEASE=2
+in_service web 'echo mine >/www/gone' && echo theirs >www/gone
+refuses 'both the service and this release have changed ./www/gone' up
+in_service web 'echo old >/www/gone' && rm www/gone
+refuses 'lacks files.*/www/gone.*--discard' up
+echo old >www/gone
+
+# Data does not stay behind.
+sed 's/^  db:/  postgres:/' compose.yaml >renamed.yaml
+refuses 'would start empty.*ln -s' vmft up shop --file renamed.yaml --detach
+vmft disk copy shop backup.img
+
+# The hosts move a port although the command dies, and a rollback says what it takes back.
+echo renewed >tls/cert
+PORT=$other_port "$launcher" up shop --file compose.yaml --detach </dev/null &
+until vmft status shop | grep 'update 4'; do kill -0 $!; done
+kill -KILL $! || true
+vmft status shop --wait
+curl --noproxy '*' -fs --retry 30 --retry-delay 1 --retry-all-errors "127.0.0.1:$other_port/page"
+if get page; then exit 1; fi
+says 'db: files at /tls.*published ports' vmft rollback shop
+[[ $(get page) == new ]]
+
+# One service changes by itself, also on a stopped machine, and through a boot.
+vmft stop shop
+says 'to read its releases' vmft up shop --service db --env MODE=fast --detach
+RELEASE=3 up --memory 288 --keep-releases 4
+vmft up shop --service db --env PASSWORD=changed --detach
+says 'variable PASSWORD' vmft rollback shop --service db
+[[ "$(in_service db 'echo $PASSWORD; busybox cat /data/orders' | xargs) $(get release)" == 'hush teapot 3' ]]
+says 'RELEASE +TIME +OUTCOME +CHANGES 6 .* 8 .*db: variable PASSWORD 9\* .*worked +as release 7' vmft releases shop
+if grep -E 'hush|changed' said; then exit 1; fi
+
+# A restore brings code and data of one moment.
+vmft stop shop
+cp --sparse=always backup.img "$XDG_DATA_HOME/vmft/local/machine-shop/volume.img"
+vmft start shop
+[[ $(get release) == 2 ]]

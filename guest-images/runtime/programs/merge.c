@@ -1,0 +1,119 @@
+// Brings the files of a new release into a folder that a service may have changed, as dpkg does with its conffiles.
+// A file follows the release unless the service has changed its content. If both have changed it, the service's version stays, and
+// the program prints its path. It can be repeated after a failure or a power cut.
+//
+// Usage: merge check|apply plain|upper OLD NEW OWN
+//   check     changes nothing. It also prints each file that would be deleted from a plain folder, after a -
+//   OLD, NEW  the folders that the last release and the new one have brought
+//   OWN       plain: a whole folder. upper: the upper layer of an overlay on OLD, which is not mounted
+
+#include "files.h"
+
+enum { PATH_BYTES = 4096 };
+
+// One name in all three folders.
+struct versions {
+  struct entry old, new, own;
+};
+
+static bool applies, has_failed;
+static char path[PATH_BYTES];
+
+static void tell(const char *mark) {
+  call(SYS_write, 1, (long)mark, length_of(mark));
+  call(SYS_write, 1, (long)path, length_of(path));
+  call(SYS_write, 1, (long)"\n", 1);
+}
+
+#define APPLY(step) (has_failed |= applies && !(step))
+
+static void merge_folders(int old, int new, int own, bool is_upper);
+
+// An overlay shows nothing below a folder that a service has deleted and made again.
+static bool is_opaque(int folder) {
+  char value = 0;
+  return system_call(SYS_fgetxattr, folder, (long)"trusted.overlay.opaque", (long)&value, 1, 0, 0) == 1 && value == 'y';
+}
+
+static void descend(const struct versions *is, bool is_upper) {
+  int folders[] = {enter(&is->old), enter(&is->new), enter(&is->own)};
+  if (folders[0] < NO_FOLDER || folders[1] < NO_FOLDER || folders[2] < NO_FOLDER) has_failed = true;
+  else merge_folders(folders[0], folders[1], folders[2], is_upper && !is_opaque(folders[2]));
+  for (int i = 0; i < 3; i++) close_if_open(&folders[i]);
+}
+
+// The overlay shows the new file once the upper layer has none.
+static void merge_upper(struct versions *is) {
+  if (is->own.kind == FOLDER) {
+    descend(is, true);
+    if (is->old.kind == FOLDER && is->new.kind != FOLDER) APPLY(delete_if_empty(&is->own));
+  } else if (have_same_content(&is->old, &is->new) || have_same_content(&is->own, &is->new)) {
+    return;
+  } else if (have_same_content(&is->own, &is->old)) {
+    APPLY(delete_file(&is->own));
+  } else if (is->new.kind != MISSING) {
+    tell("");
+  }
+}
+
+// Gives the own entry the new content. It keeps rights that only the service has changed.
+static void replace(struct versions *is) {
+  if (!applies && is->new.kind == MISSING) tell("-");
+  bool keeps_rights = is->own.kind == is->new.kind && is->old.kind == is->new.kind && have_same_rights(&is->old, &is->new);
+  APPLY(is->new.kind == MISSING ? delete_file(&is->own) : put(&is->own, &is->new, keeps_rights ? &is->own : &is->new));
+  if (applies) is->own = look_at(is->own.folder, is->own.name);
+}
+
+static void merge_plain(struct versions *is) {
+  if (is->old.kind == FOLDER && is->own.kind == FOLDER && is->new.kind != FOLDER) {
+    descend(is, false);
+    APPLY(delete_if_empty(&is->own));
+    if (!applies) return;
+    is->own = look_at(is->own.folder, is->own.name);
+  }
+  bool is_new_kind = is->own.kind == MISSING && is->old.kind != is->new.kind; // also where a power cut has followed the deletion
+  if (have_same_content(&is->old, &is->new)) {
+    if (is->own.kind == is->new.kind && !have_same_rights(&is->old, &is->new)) APPLY(take_rights(&is->own, &is->new));
+  } else if (!have_same_content(&is->own, &is->new)) {
+    bool has_place = is->own.folder != NO_FOLDER && is->own.kind != FOLDER;
+    if (has_place && (is_new_kind || have_same_content(&is->own, &is->old))) replace(is);
+    else if (is->new.kind != MISSING) tell("");
+  }
+  if (is->new.kind == FOLDER && (is->own.kind == FOLDER || is->old.kind == FOLDER)) descend(is, false);
+}
+
+static void merge_name(int old, int new, int own, const char *name, bool is_upper) {
+  size_t length = length_of(path);
+  struct versions is = {look_at(old, name), look_at(new, name), look_at(own, name)};
+  if (length + format(path + length, PATH_BYTES - length, "/%s", name) + 1 == PATH_BYTES || is.old.kind == UNREADABLE ||
+      is.new.kind == UNREADABLE || is.own.kind == UNREADABLE) {
+    has_failed = true;
+  } else if (is_upper) {
+    if (is.old.kind != MISSING || is.new.kind != MISSING) merge_upper(&is);
+  } else {
+    merge_plain(&is);
+  }
+  path[length] = 0;
+}
+
+static void merge_folders(int old, int new, int own, bool is_upper) {
+  struct listing first = {.folder = is_upper ? own : new}, second = {.folder = is_upper ? NO_FOLDER : old};
+  for (const char *name; !has_failed && (name = next_name(&first));) merge_name(old, new, own, name, is_upper);
+  for (const char *name; !has_failed && (name = next_name(&second));) {
+    if (look_at(new, name).kind == MISSING) merge_name(old, new, own, name, is_upper);
+  }
+  has_failed |= first.end < 0 || second.end < 0;
+}
+
+int main(int argc, char **argv) {
+  int folders[3] = {0};
+  has_failed = argc != 6;
+  for (int i = 0; i < 3 && !has_failed; i++) has_failed = (folders[i] = open_path(argv[3 + i], O_DIRECTORY)) < 0;
+  if (!has_failed) {
+    applies = equal(argv[1], "apply");
+    merge_folders(folders[0], folders[1], folders[2], equal(argv[2], "upper"));
+    APPLY(change(SYS_syncfs, folders[2], 0, 0, 0, 0) == 0);
+  }
+  if (has_failed) tell_error("cannot bring the files of the release into the volume, which may be full");
+  return has_failed;
+}

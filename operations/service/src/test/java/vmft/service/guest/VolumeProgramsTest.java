@@ -1,0 +1,148 @@
+package vmft.service.guest;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the runtime's programs that change the volume on this host, and lets each step fail. */
+@Tag("slow")
+@EnabledOnOs(architectures = "amd64")
+final class VolumeProgramsTest {
+  private static final String PRELUDE =
+      """
+      programs=$0
+      history() { "$programs/history" file "$@"; }
+      merge() { "$programs/merge" "$1" "$2" old new own; }
+      put() { for each; do mkdir -p "$(dirname "${each%=*}")" && echo "${each#*=}" >"${each%=*}"; done; }
+      show() { (cd own && find . -type f ! -name '.vmft-*' -exec grep -H '' {} + | sort | xargs); }
+      mkdir -p old new own
+      """;
+
+  private static final String THREE_VERSIONS =
+      """
+      put old/same=1 old/changed=1 old/gone=1 old/edited=1 old/both=1 old/folder/gone=1 old/kind=1 old/deleted=1
+      put new/same=1 new/changed=2 new/edited=1 new/both=2 new/deep/er/added=2 new/kind/now=2 new/deleted=1
+      cp -a old/. own && put own/edited=mine own/both=mine own/order=mine && rm own/deleted && chmod 600 own/changed
+      """;
+
+  private static final String MERGED =
+      "./both:mine ./changed:2 ./deep/er/added:2 ./edited:mine ./kind/now:2 ./order:mine ./same:1\n";
+
+  @TempDir private static Path built;
+  @TempDir private Path folder;
+
+  @BeforeAll
+  static void compile() throws Exception {
+    for (String name : List.of("history", "merge")) {
+      String line =
+          """
+          from=../../guest-images/runtime/programs
+          cc -Wall -Wextra -Werror -fsanitize=undefined -fsanitize-undefined-trap-on-error -I$from -I$from/../../linux/programs \\
+            -o "$0" src/test/c/faults.c $from/%s.c $from/files.c $from/releases.c $from/system.c $from/text.c
+          """
+              .formatted(name);
+      assertThat(run(new ProcessBuilder("sh", "-c", line, built.resolve(name).toString())))
+          .isEmpty();
+    }
+  }
+
+  private static String run(ProcessBuilder command) throws Exception {
+    return new String(
+        command.redirectErrorStream(true).start().getInputStream().readAllBytes(), UTF_8);
+  }
+
+  private String shell(String script) throws Exception {
+    return run(
+        new ProcessBuilder("sh", "-c", PRELUDE + script, built.toString())
+            .directory(folder.toFile()));
+  }
+
+  @Test
+  void fileFollowsTheReleaseUnlessTheServiceHasChangedItsContent() throws Exception {
+    assertThat(shell(THREE_VERSIONS + "merge check plain | LC_ALL=C sort | xargs; cat own/changed"))
+        .isEqualTo("-/folder/gone -/gone /both\n1\n");
+    assertThat(
+            shell(
+                "merge apply plain; show; stat -c %a own/changed; test -e own/folder || echo empty"))
+        .isEqualTo("/both\n" + MERGED + "600\nempty\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "!"})
+  void mergeLosesNothingAndEndsTheSameWhereverItIsCut(String dies) throws Exception {
+    int cut = 0;
+    String attempt;
+    do {
+      attempt =
+          shell(
+              "rm -rf old new own; mkdir own\n"
+                  + THREE_VERSIONS
+                  + "printf '%d%s' >cut; merge apply plain >/dev/null 2>&1; echo code $?; rm cut; show"
+                      .formatted(++cut, dies));
+      assertThat(attempt)
+          .contains("./both:mine", "./edited:mine", "./order:mine")
+          .containsPattern("./changed:[12] ");
+      assertThat(shell("merge apply plain; show")).as("cut %d", cut).isEqualTo("/both\n" + MERGED);
+    } while (!attempt.startsWith("code 0"));
+
+    assertThat(cut).isGreaterThan(30);
+  }
+
+  @Test
+  void upperLayerHidesNoNewFileThatTheServiceHasOnlyTouched() throws Exception {
+    assertThat(
+            shell(
+                """
+                put old/touched=1 old/gone=1 old/same=1 old/both=1 old/edited=1 new/touched=2 new/same=1 new/both=2 new/edited=1
+                put own/touched=1 own/gone=1 own/same=1 own/both=mine own/edited=mine own/order=mine
+                merge check upper; merge apply upper; show
+                """))
+        .isEqualTo("/both\n/both\n./both:mine ./edited:mine ./order:mine ./same:1\n");
+  }
+
+  @Test
+  void linkOfAServiceLeadsNoFileElsewhere() throws Exception {
+    assertThat(
+            shell(
+                """
+                put old/folder/page=1 new/folder/page=2 outside/page=1; ln -s ../outside own/folder
+                merge apply plain; cat outside/page
+                """))
+        .isEqualTo("/folder/page\n1\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "!"})
+  void historyIsTheOldOneOrTheNewOneWhereverAChangeIsCut(String dies) throws Exception {
+    for (String change : List.of("add 7 a", "works 0", "add 8 b wish", "fails 1", "return")) {
+      String before = shell("history read");
+      String after = shell("cp file saved 2>/dev/null; history " + change);
+      assertThat(after).isNotEqualTo(before);
+      for (int cut = 1; cut <= 6; cut++) {
+        String script =
+            "rm -f file; cp saved file 2>/dev/null; printf '%d%s' >cut; history %s >/dev/null 2>&1 && echo done; rm cut; history read";
+        assertThat(shell(script.formatted(cut, dies, change)))
+            .isIn(before, after, "done\n" + after);
+      }
+    }
+    assertThat(shell("history read"))
+        .isEqualTo("1 0 worked 0 5 wish\n0 7 worked a\n1 8 failed b\n");
+  }
+
+  @Test
+  void damagedHistoryIsNotTakenForAnEmptyOne() throws Exception {
+    assertThat(
+            shell(
+                "history add 7 a >/dev/null; sed -i s/untried/worked./ file; history read; echo $?"))
+        .isEqualTo("the history of its releases is damaged\n1\n");
+  }
+}
