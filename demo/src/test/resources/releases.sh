@@ -5,7 +5,7 @@
 set -euxo pipefail
 launcher=$1 other_port=$3
 export XDG_DATA_HOME=$PWD/state VMFT_CERTS=$PWD/none RELEASE=1 PORT=$2
-trap 'vmft logs shop --tail 40; vmft stop shop && vmft remove shop --discard' EXIT
+trap 'last=$BASH_COMMAND; vmft logs shop --tail 20; vmft stop shop && vmft remove shop --discard; cat said; echo "ended with: $last"' EXIT
 
 vmft() { "$launcher" "$@" </dev/null; }
 up() { vmft up shop --file compose.yaml --detach "$@"; }
@@ -77,6 +77,12 @@ curl --noproxy '*' -fs --retry 30 --retry-delay 1 --retry-all-errors "127.0.0.1:
 if get page; then exit 1; fi
 says 'db: files at /tls.*published ports' vmft rollback shop
 [[ $(get page) == new ]]
+
+# An update to a port that another program has changes nothing.
+python3 -m http.server --bind 127.0.0.1 "$other_port" >/dev/null 2>&1 &
+curl --noproxy '*' -fso /dev/null --retry 30 --retry-delay 1 --retry-all-errors "127.0.0.1:$other_port"
+PORT=$other_port refuses "cannot publish port $other_port" up
+kill $!
 
 # One service changes by itself, also on a stopped machine, and through a boot.
 vmft stop shop

@@ -1,17 +1,12 @@
 package vmft.cli;
 
 import java.io.IOException;
-import java.net.DatagramSocket;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import vmft.control.Registry;
-import vmft.core.Failure;
 import vmft.core.FreePorts;
 import vmft.core.Program;
 import vmft.core.VmftException;
@@ -25,7 +20,6 @@ import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
 import vmft.local.LocalMachine.State;
 import vmft.machine.Architecture;
-import vmft.net.Publication;
 import vmft.run.Tracing;
 import vmft.tls.TlsSettings;
 
@@ -226,41 +220,7 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
     return isUpdate;
   }
 
-  /** Hosts would keep trying, because on a list another one may have the port. */
   private static void requireFreePorts(UpOptions.Order order) {
-    for (Publication port : order.request().guest().map(Blueprint::ports).orElse(List.of())) {
-
-      InetSocketAddress address = new InetSocketAddress(port.host(), port.port());
-      try (ServerSocket tcp = new ServerSocket();
-          DatagramSocket udp = new DatagramSocket(null)) {
-        if (port.protocol() == Publication.Protocol.UDP) {
-          udp.bind(address);
-        } else {
-          tcp.bind(address);
-        }
-      } catch (IOException e) {
-        throw new VmftException(
-            Failure.BAD_INPUT,
-            "cannot publish port %d of %s: %s; choose another one"
-                .formatted(
-                    port.port(),
-                    port.host(),
-                    publisherOf(port)
-                        .map(it -> "the machine " + it + " has it")
-                        .orElse(e.getMessage())),
-            e);
-      }
-    }
-  }
-
-  private static Optional<String> publisherOf(Publication port) {
-    return LocalMachine.all().stream()
-        .filter(LocalMachine::hasRunningHosts)
-        .map(it -> ListedHosts.machines(LocalHostOptions.tlsOf(it), note -> {}).list())
-        .flatMap(it -> it.fleet().stream())
-        .flatMap(it -> it.published().entrySet().stream())
-        .filter(it -> it.getValue().stream().anyMatch(port::overlaps))
-        .map(Map.Entry::getKey)
-        .findFirst();
+    order.request().guest().map(Blueprint::ports).ifPresent(LocalPorts::requireFree);
   }
 }

@@ -271,6 +271,7 @@ final class ServiceUpdate {
       ports = Optional.of(request.given().get(Setting.PUBLISH));
     }
     looks = new Looks(ports, Optional.of(draft.imageNames()));
+    LocalPorts.requireFree(services.registry(), present, looks.of(present));
     if (!draft.application().routed()
         && draft.application().needsRoutes()
         && looks.of(present).ports().stream()

@@ -15,6 +15,7 @@ import vmft.host.records.Description;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
+import vmft.host.records.OpenPorts;
 import vmft.net.BootHold;
 import vmft.net.LoopbackPorts;
 import vmft.net.Publication;
@@ -41,6 +42,8 @@ final class Gateways implements AutoCloseable {
 
   /** The published machines, as of the last read of the arbiter. */
   private volatile List<Supplier<Published>> published = List.of();
+
+  private volatile OpenPorts openPorts = OpenPorts.UNKNOWN;
 
   private record Open(List<Publication> ports, SwitchServer server, GatewayUplink uplink) {}
 
@@ -94,6 +97,13 @@ final class Gateways implements AutoCloseable {
       it.uplink.allow(fleet.machine(machine).hostPorts());
     });
     published = wanted.keySet().stream().map(it -> watch(fleet.machine(it))).toList();
+    openPorts =
+        OpenPorts.of(wanted, open.values().stream().flatMap(it -> it.uplink.closed().stream()));
+  }
+
+  /** Returns what the last {@link #publish} has achieved. Thread-safe. */
+  OpenPorts ports() {
+    return openPorts;
   }
 
   private Supplier<Published> watch(MachineRecord machine) {

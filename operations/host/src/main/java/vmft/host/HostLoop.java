@@ -32,6 +32,7 @@ import vmft.host.loops.Surveyor;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostFacts;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.OpenPorts;
 import vmft.host.records.Setting;
 import vmft.net.tap.Greeter;
 import vmft.net.tap.HostNetwork;
@@ -213,7 +214,8 @@ final class HostLoop implements HostController.Host, AutoCloseable {
         HostNetwork.mayShareCard(),
         arbiter.hasClone(),
         AMD64,
-        Version.withoutCommit(Version.ofTheBuild()));
+        Version.withoutCommit(Version.ofTheBuild()),
+        gateways.map(Gateways::ports).orElse(OpenPorts.UNKNOWN));
   }
 
   private synchronized long setAside() {
@@ -258,7 +260,11 @@ final class HostLoop implements HostController.Host, AutoCloseable {
         }
         leaveLeadIfDue(fleet);
         if (gateways.isPresent()) {
+          OpenPorts before = gateways.get().ports();
           gateways.get().publish(fleet);
+          if (!gateways.get().ports().equals(before)) {
+            onNewFacts();
+          }
         }
       }
     } catch (InterruptedException e) {

@@ -102,6 +102,17 @@ final class Client implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns when the server has answered over TCP. A datagram from before that is lost, and not
+   * merely late on a busy computer.
+   */
+  void overtakeDatagrams() throws IOException, InterruptedException {
+    try (Conversation server = connect()) {
+      server.order("say ok");
+      server.expectLine("ok");
+    }
+  }
+
   /** Runs actions at the same time, and throws the first failure. */
   void together(List<Tasks.Action> actions) throws IOException, InterruptedException {
     actions.forEach(tasks::start);

@@ -26,6 +26,9 @@ final class Datagrams {
   private static final List<Integer> EDGES =
       List.of(1, 17, 18, 19, 512, 1452, 1453, 1472, 1473, 2952, 2953, 4000, LARGEST, 0);
 
+  /** The server answers datagrams in another thread than TCP, which may get its turn later. */
+  private static final int OVERTAKEN_MILLIS = 3_000;
+
   private Datagrams() {}
 
   private static List<Payload> eachSize(Client client) {
@@ -60,22 +63,35 @@ final class Datagrams {
     client.despiteLoss(() -> {
       DatagramSocket socket = client.own(new DatagramSocket());
       socket.send(new DatagramPacket(request, request.length, server));
-      SocketAddress sender = receive(socket, answer);
+      SocketAddress sender = receive(client, socket, answer);
       Conversation.requireEqual(server.toString(), sender.toString());
     });
   }
 
   /** Returns the sender. */
-  private static SocketAddress receive(DatagramSocket socket, Payload wanted) throws IOException {
+  private static SocketAddress receive(Client client, DatagramSocket socket, Payload wanted)
+      throws IOException, InterruptedException {
     DatagramPacket packet = new DatagramPacket(new byte[LARGEST + 1], LARGEST + 1);
-    socket.setSoTimeout(Client.DATAGRAM_TIMEOUT_MILLIS);
-    try {
-      socket.receive(packet);
-    } catch (SocketTimeoutException e) {
-      throw new SocketTimeoutException("a datagram of " + wanted.size() + " bytes did not arrive");
+    if (!arrives(socket, packet, Client.DATAGRAM_TIMEOUT_MILLIS)) {
+      client.overtakeDatagrams();
+      if (!arrives(socket, packet, OVERTAKEN_MILLIS)) {
+        throw new SocketTimeoutException(
+            "a datagram of " + wanted.size() + " bytes did not arrive");
+      }
     }
     wanted.verify(Arrays.copyOf(packet.getData(), packet.getLength()));
     return packet.getSocketAddress();
+  }
+
+  private static boolean arrives(DatagramSocket socket, DatagramPacket packet, int millis)
+      throws IOException {
+    socket.setSoTimeout(millis);
+    try {
+      socket.receive(packet);
+      return true;
+    } catch (SocketTimeoutException _) {
+      return false;
+    }
   }
 
   /** The server sends a datagram of each size, and gets one back. */
@@ -84,22 +100,23 @@ final class Datagrams {
       client.despiteLoss(() -> {
         try (Conversation server = client.connect()) {
           DatagramSocket collector = client.own(new DatagramSocket());
-          SocketAddress sender = collect(server, collector, payload);
+          SocketAddress sender = collect(client, server, collector, payload);
           Payload answer = payload.next();
           collector.send(new DatagramPacket(answer.bytes(), answer.size(), sender));
           server.order("expect_datagram %s %d", answer, Client.DATAGRAM_TIMEOUT_MILLIS);
-          expectAnswer(server, "ok");
+          expectAnswer(client, server, "ok");
         }
       });
     }
   }
 
   private static SocketAddress collect(
-      Conversation server, DatagramSocket collector, Payload payload) throws IOException {
+      Client client, Conversation server, DatagramSocket collector, Payload payload)
+      throws IOException, InterruptedException {
     server.order(
         "send_datagram %s %d %s; say sent", Site.CLIENT, collector.getLocalPort(), payload);
     server.expectLine("sent");
-    return receive(collector, payload);
+    return receive(client, collector, payload);
   }
 
   /**
@@ -113,7 +130,7 @@ final class Datagrams {
       Conversation server = client.connect();
       DatagramSocket collector = client.own(new DatagramSocket());
       Payload payload = client.payload(100);
-      senders.add(() -> client.despiteLoss(() -> collect(server, collector, payload)));
+      senders.add(() -> client.despiteLoss(() -> collect(client, server, collector, payload)));
     }
     client.together(senders);
     Thread.sleep(silence.toMillis());
@@ -144,13 +161,17 @@ final class Datagrams {
     client.despiteLoss(() -> {
       server.order("look_up %s.%d.test.", name, client.random.nextInt(Integer.MAX_VALUE));
       expectAnswer(
-          server, name.addresses().isEmpty() ? "unknown" : String.join(" ", name.addresses()));
+          client,
+          server,
+          name.addresses().isEmpty() ? "unknown" : String.join(" ", name.addresses()));
     });
   }
 
-  private static void expectAnswer(Conversation server, String wanted) throws IOException {
+  private static void expectAnswer(Client client, Conversation server, String wanted)
+      throws IOException, InterruptedException {
     String found = server.line();
     if (found.equals("no answer")) {
+      client.overtakeDatagrams();
       throw new SocketTimeoutException("the server got no answer");
     }
     Conversation.requireEqual(wanted, found);

@@ -20,6 +20,7 @@ import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostFacts;
 import vmft.host.records.Obstacle;
+import vmft.host.records.OpenPorts;
 
 /** {@code vmft host}: runs a {@link HostController} and a {@link Supervisor}. */
 final class HostProcess extends Task implements HostController.Host, Supervisor.Host {
@@ -143,7 +144,8 @@ final class HostProcess extends Task implements HostController.Host, Supervisor.
         true,
         false,
         true,
-        world.bugs.hasTransactions() ? "2.0.0" : "");
+        world.bugs.hasTransactions() ? "2.0.0" : "",
+        OpenPorts.UNKNOWN);
   }
 
   @Override

@@ -3,6 +3,7 @@ package vmft.net.gateway;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -68,6 +69,8 @@ final class Gateway implements AutoCloseable {
   private final Map<Publication, NativeSocket> sockets = new HashMap<>();
 
   private List<Publication> published;
+  private List<Publication> wanted;
+  private boolean hasEnded;
   private long nextChangeMillis = Long.MIN_VALUE;
   private long nextWarningMillis = Long.MIN_VALUE;
   private boolean refuses;
@@ -93,7 +96,7 @@ final class Gateway implements AutoCloseable {
 
   private volatile boolean reachesGuest;
   private volatile boolean machineBoots;
-  private volatile List<Publication> wanted;
+  private volatile List<Publication> closed = List.of();
 
   /**
    * @throws IOException with one line for the user
@@ -132,12 +135,20 @@ final class Gateway implements AutoCloseable {
   /** Opens those that are not open yet. */
   private void publish(List<Publication> publications) throws IOException {
     for (Publication port : publications) {
-      try {
-        open(port);
-      } catch (CallFailed e) {
-        throw new IOException(explain(port, e), e);
-      }
+      openOrExplain(port);
     }
+    openTwins(publications);
+  }
+
+  private void openOrExplain(Publication port) throws IOException {
+    try {
+      open(port);
+    } catch (CallFailed e) {
+      throw new IOException(explain(port, e), e);
+    }
+  }
+
+  private void openTwins(List<Publication> publications) {
     for (Publication port : publications) {
       port.ipv6Twin().filter(twin -> !publications.contains(twin)).ifPresent(this::openTwin);
     }
@@ -186,14 +197,30 @@ final class Gateway implements AutoCloseable {
 
   /** Changes the published ports. Open connections stay. Thread-safe. */
   void want(List<Publication> publications) {
-    wanted = publications;
+    turn.lock();
+    try {
+      wanted = publications;
+      nextChangeMillis = Long.MIN_VALUE;
+      if (!hasEnded) {
+        followWish();
+      }
+    } finally {
+      turn.unlock();
+    }
     wakeUp();
+  }
+
+  /** Returns the wanted ports that could not be opened. Thread-safe. */
+  List<Publication> closed() {
+    return closed;
   }
 
   /** A new port that cannot be opened must not cost the others their connections. */
   private void followWish() {
     List<Publication> next = wanted;
-    if (next.equals(published) || refuses || Poller.nowMillis() < nextChangeMillis) {
+    if ((next.equals(published) && closed.isEmpty())
+        || refuses
+        || Poller.nowMillis() < nextChangeMillis) {
       return;
     }
     Set<Publication> kept = new HashSet<>(next);
@@ -205,14 +232,21 @@ final class Gateway implements AutoCloseable {
         socket.close();
       }
     }
-    try {
-      publish(next);
-      published = next;
-    } catch (IOException e) {
-      published = published.stream().filter(next::contains).toList();
+    List<Publication> failed = new ArrayList<>();
+    for (Publication port : next) {
+      try {
+        openOrExplain(port);
+      } catch (IOException e) {
+        failed.add(port);
+        warn(e);
+      }
+    }
+    closed = List.copyOf(failed);
+    published = next.stream().filter(it -> !failed.contains(it)).toList();
+    openTwins(published);
+    if (!failed.isEmpty()) {
       nextChangeMillis = Poller.nowMillis() + RETRY_MILLIS;
       poller.after(RETRY_MILLIS, () -> {});
-      warn(e);
     }
   }
 
@@ -429,9 +463,13 @@ final class Gateway implements AutoCloseable {
 
   @Override
   public void close() {
+    turn.lock();
     try (poller;
         namespace) {
+      hasEnded = true;
       tcp.resetAll();
+    } finally {
+      turn.unlock();
     }
   }
 }

@@ -167,10 +167,15 @@ public final class GatewayUplink implements AutoCloseable {
     gateway.setMachineBooting(booting);
   }
 
-  /** Publishes other ports. Open connections stay, and a port that is taken is retried. */
+  /** Publishes other ports at once. Open connections stay, and a port that is taken is retried. */
   public void publish(List<Publication> ports) {
     publications = ports.stream().distinct().toList();
     gateway.want(publications);
+  }
+
+  /** Returns the ports that {@link #publish} has not been able to open so far. */
+  public List<Publication> closed() {
+    return gateway.closed();
   }
 
   /** Changes what the guest reaches of this host's 127.0.0.1. Open TCP connections stay. */

@@ -143,6 +143,27 @@ class GatewayTest {
   }
 
   @Test
+  void otherPortsAreOpenAtOnceAndATakenOneIsRetried() throws Exception {
+    Ends open = connect(false);
+    GatewayUplink b = network.uplinks.get(1);
+    Publication taken = Publication.parse("83:" + PORT);
+    ServerSocket other = network.onHosts(() -> new ServerSocket(83));
+
+    network.onHosts(() -> {
+      b.publish(List.of(taken, Publication.parse("84:" + PORT)));
+      new Socket("127.0.0.1", 84).close();
+      return null;
+    });
+
+    assertThat(b.closed()).containsExactly(taken);
+    assertThatThrownBy(() -> connect(false)).isInstanceOf(ConnectException.class);
+    assertWorks(open);
+    other.close();
+    Wait.until(() -> b.closed().isEmpty());
+    network.onHosts(() -> new Socket("127.0.0.1", 83)).close();
+  }
+
+  @Test
   void hostWithALongSilenceLimitOutwaitsItsTakeovers() {
     assertThat(GatewayUplink.Site.everyHost(Duration.ofMillis(500)).lossTimeout()).hasSeconds(20);
     assertThat(GatewayUplink.Site.everyHost(Duration.ofSeconds(60)).lossTimeout()).hasSeconds(120);

@@ -195,7 +195,7 @@ public record RunningServices(
   }
 
   /** Describes the release that runs. */
-  public void describe(Looks looks) throws InterruptedException {
+  public void describe(Looks looks) throws IOException, InterruptedException {
     new UpdateWatch(registry, name, progress).describe(looks);
   }
 

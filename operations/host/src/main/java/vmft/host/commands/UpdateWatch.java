@@ -85,9 +85,12 @@ public record UpdateWatch(Registry registry, String name, Consumer<String> progr
     }
   }
 
-  void describe(RunningServices.Looks looks) throws InterruptedException {
+  void describe(RunningServices.Looks looks) throws IOException, InterruptedException {
     new Operator(registry, name, progress)
         .change(seen -> Change.update(seen.fleet(), seen.machine(), looks.of(seen.blueprint())));
+    if (looks.ports().isPresent()) {
+      new PortsWatch(registry, name, progress).await();
+    }
   }
 
   /** Waits until the guest has at least this release, and has done all that it can for it. */

@@ -22,6 +22,7 @@ import vmft.tas.Transaction;
  * @param hasClone whether another computer runs under its name
  * @param amd64 whether it can run such machines
  * @param release without its commit; empty for 1.3, whose part of the arbiter skips transactions
+ * @param ports which ones it publishes
  */
 public record HostFacts(
     boolean votes,
@@ -36,7 +37,8 @@ public record HostFacts(
     boolean addresses,
     boolean hasClone,
     boolean amd64,
-    String release) {
+    String release,
+    OpenPorts ports) {
   /** How often a host repeats its record. */
   public static final Duration PERIOD = Duration.ofSeconds(2);
 
@@ -61,6 +63,7 @@ public record HostFacts(
             .put("files", filesPort == 0 ? "" : filesPort)
             .put("addresses", addresses ? "yes" : "denied");
     disk.ifPresent(it -> it.addTo(fields));
+    ports.addTo(fields);
     return fields.toString();
   }
 
@@ -79,6 +82,7 @@ public record HostFacts(
         fields.get("addresses").equals("yes"),
         fields.number("clone") > 0,
         fields.get("amd64").equals("yes"),
-        fields.get(Transaction.RELEASE_FIELD));
+        fields.get(Transaction.RELEASE_FIELD),
+        OpenPorts.parse(fields));
   }
 }

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostDisk.State;
 import vmft.host.records.HostFacts;
+import vmft.host.records.OpenPorts;
 import vmft.host.records.Reach;
 import vmft.host.records.Setting;
 import vmft.host.records.Situation;
@@ -39,7 +40,8 @@ class SickDiskTest {
             true,
             false,
             true,
-            "2.0.0");
+            "2.0.0",
+            OpenPorts.UNKNOWN);
     at.write(at.records.host(at.fleet().host(host).orElseThrow(), facts));
   }
 

@@ -144,7 +144,8 @@ public final class Situation {
         true,
         false,
         true,
-        "2.0.0");
+        "2.0.0",
+        OpenPorts.UNKNOWN);
   }
 
   public static HostAndPort at(String host) {
