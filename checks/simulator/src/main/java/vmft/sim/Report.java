@@ -82,6 +82,8 @@ public record Report(
     PROMISES_TRIED,
     /** Machines whose spares all lost their room or their network, to try what vmft then says. */
     SPARES_TRIED,
+    /** Updates without a boot, whose command was killed. */
+    UPDATES_TRIED,
     /** Commands that an operator typed because vmft advised them. */
     ADVICE,
     /** Dead guests that the watchdog has reset. */

@@ -65,6 +65,10 @@ interface Bugs extends Decisions {
     return true;
   }
 
+  default boolean reportsRelease() {
+    return true;
+  }
+
   default boolean surveysNetwork() {
     return true;
   }

@@ -71,6 +71,28 @@ final class CommandProcess extends Task implements MachineCommand.Inputs, Servic
         });
   }
 
+  /**
+   * Begins an update without a boot, as the machine's first one.
+   *
+   * @param delivery gives the guest the release
+   */
+  static CommandProcess announce(
+      World world, Node node, String machine, Blueprint next, Runnable delivery) {
+    world.tell(node, "types: up", machine, next.ports());
+    Function<Observation, Change> announce =
+        it -> Change.announce(it.fleet(), it.machine(), next, 1);
+    return new CommandProcess(world, node, machine, consent(false))
+        .run(it ->
+            it.command
+                .change(announce)
+                .then(change ->
+                    it.afterMillis(1, 300)
+                        .map(_ -> {
+                          delivery.run();
+                          return change;
+                        })));
+  }
+
   static CommandProcess stop(World world, Node node, String machine) {
     world.tell(node, "types: stop", machine);
     Function<Observation, Change> stop = it -> Change.stop(it.fleet(), it.machine(), false);

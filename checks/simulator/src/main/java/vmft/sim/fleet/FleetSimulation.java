@@ -99,7 +99,7 @@ public final class FleetSimulation {
           run.disturb();
           run.recover();
           run.trySpares();
-          run.tryPromise();
+          run.tryPromiseOrUpdate();
         });
   }
 
@@ -157,9 +157,11 @@ public final class FleetSimulation {
     }
   }
 
-  private void tryPromise() {
+  private void tryPromiseOrUpdate() {
     if (world.random.chance(TRIALS_PERCENT)) {
       new PromiseTrial(world, faults).run();
+    } else if (focus == Focus.FLEET) {
+      new UpdateTrial(world, faults, operators).run();
     }
   }
 

@@ -290,7 +290,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
 
   @Override
   public final Optional<ServicesReport.Version> release() {
-    return Optional.empty();
+    return truth.release.filter(_ -> world.bugs.reportsRelease());
   }
 
   @Override

@@ -14,6 +14,7 @@ import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
 import vmft.host.records.Holder;
+import vmft.mail.ServicesReport;
 import vmft.protocol.ReplicaState;
 import vmft.sim.Report.Figure;
 import vmft.sim.Violation;
@@ -74,6 +75,9 @@ final class Truth {
 
   /** The last event that may have taken files since the machine was protected; null for none. */
   private Waiver setback;
+
+  /** What the guest reports of its last update. */
+  Optional<ServicesReport.Version> release = Optional.empty();
 
   /** Whether an operator has chosen the files that start next. */
   boolean chosen;

@@ -82,6 +82,7 @@ class FleetSimulationTest {
     assertThat(reports).anyMatch(it -> it.count(Report.Figure.MOVES) > 0);
     assertThat(reports).anyMatch(it -> it.count(Report.Figure.PROMISES_TRIED) > 0);
     assertThat(reports).anyMatch(it -> it.count(Report.Figure.SPARES_TRIED) > 0);
+    assertThat(reports).anyMatch(it -> it.count(Report.Figure.UPDATES_TRIED) > 0);
     assertThat(WaiverCounts.of(WaiverCounts.Kind.FLEET, reports).excessive()).isEmpty();
   }
 
@@ -698,6 +699,18 @@ class FleetSimulationTest {
         new Bugs() {
           @Override
           public boolean surveysNetwork() {
+            return false;
+          }
+        });
+  }
+
+  @Test
+  void findsPortsThatDependOnTheCommandOfAnUpdate() {
+    assertFinds(
+        UpdateTrial.PORTS_FOLLOW,
+        new Bugs() {
+          @Override
+          public boolean reportsRelease() {
             return false;
           }
         });
