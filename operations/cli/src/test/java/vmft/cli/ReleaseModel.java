@@ -1,10 +1,13 @@
 package vmft.cli;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** What an operator expects of releases. It knows nothing of histories, wishes and plans. */
 final class ReleaseModel {
@@ -30,6 +33,12 @@ final class ReleaseModel {
 
   private final List<Good> worked = new ArrayList<>();
 
+  /** The files in the service's volume, which no release touches. */
+  private final Set<String> data = new TreeSet<>();
+
+  /** The files outside it, which belong to the container that has written them. */
+  private final Map<Service, Set<String>> ownFiles = new HashMap<>();
+
   /** What runs, or keeps failing. */
   private Service present;
 
@@ -46,6 +55,8 @@ final class ReleaseModel {
     ReleaseModel copy = new ReleaseModel(present);
     copy.worked.clear();
     copy.worked.addAll(worked);
+    copy.data.addAll(data);
+    ownFiles.forEach((service, files) -> copy.ownFiles.put(service, new TreeSet<>(files)));
     copy.number = number;
     copy.lastHasWorked = lastHasWorked;
     return copy;
@@ -53,6 +64,24 @@ final class ReleaseModel {
 
   Service present() {
     return present;
+  }
+
+  long number() {
+    return number;
+  }
+
+  /** The service writes a file in both places. */
+  void write(String name) {
+    data.add(name);
+    ownFiles.computeIfAbsent(present, _ -> new TreeSet<>()).add(name);
+  }
+
+  Set<String> data() {
+    return data;
+  }
+
+  Set<String> ownFiles() {
+    return ownFiles.getOrDefault(present, Set.of());
   }
 
   Service lastGood() {
