@@ -5,7 +5,12 @@
 set -euxo pipefail
 launcher=$1 other_port=$3
 export XDG_DATA_HOME=$PWD/state VMFT_CERTS=$PWD/none RELEASE=1 PORT=$2
-trap 'last=$BASH_COMMAND; vmft logs shop --tail 20; vmft stop shop && vmft remove shop --discard; cat said; echo "ended with: $last"' EXIT
+end() {
+  vmft logs shop --tail 20
+  vmft stop shop && vmft remove shop --discard
+  cat said && echo "ended with: $1"
+}
+trap 'end "$BASH_COMMAND"' EXIT
 
 vmft() { "$launcher" "$@" </dev/null; }
 up() { vmft up shop --file compose.yaml --detach "$@"; }
@@ -99,3 +104,11 @@ vmft stop shop
 cp --sparse=always backup.img "$XDG_DATA_HOME/vmft/local/machine-shop/volume.img"
 vmft start shop
 [[ $(get release) == 2 ]]
+
+# Without --detach, too, a command changes only what it names, and keeps the history.
+vmft stop shop
+"$launcher" up shop --service db --env MODE=slow >said 2>&1 </dev/null &
+until grep -q PROTECTED said; do kill -0 $!; sleep 0.5; done
+vmft status shop --wait
+[[ "$(in_service db 'echo $PASSWORD $MODE') $(get release)" == 'hush slow 2' ]]
+vmft rollback shop --dry-run | grep 'db: variable MODE'

@@ -66,7 +66,7 @@ final class DeterminismCommand extends RecordingCommand {
       throw VmftException.badInput("--runs and --digest-every must be at least 1");
     }
     boolean isAmd64 = options.wanted().equals(Optional.of(Architecture.AMD64));
-    options.useByDefault(isAmd64 ? "privileged" : "torture-short");
+    options = options.orGuest(isAmd64 ? "privileged" : "torture-short");
     return recordAndExamine(
         folder, digestEvery == null ? DIGESTS : DigestSchedule.every(digestEvery));
   }

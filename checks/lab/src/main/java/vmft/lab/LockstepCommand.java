@@ -30,7 +30,7 @@ final class LockstepCommand extends RecordingCommand {
 
   @Override
   public Integer call() throws InterruptedException {
-    options.useCommonInstructions();
+    options = options.withCommonInstructions();
     return recordAndExamine(null, DIGESTS);
   }
 

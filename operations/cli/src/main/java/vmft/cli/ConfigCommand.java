@@ -78,7 +78,6 @@ final class ConfigCommand extends Subcommand {
     String name = up.name();
     boolean isNamed = own.machine().guest() != null || isGiven("--name");
     service.check(own.machine().guest() == null ? name : own.machine().guest());
-    own.machine().forgetGuest();
     Application application = service.application(this::note);
     ArchitectureFacts facts = facts(name);
     if (isNamed) {
@@ -94,8 +93,8 @@ final class ConfigCommand extends Subcommand {
             + choice.reason()
             + choice.proviso(application).map(it -> "; " + it).orElse(""));
     ServiceGuest guest = ServiceGuest.of(application);
-    upOptions.adopt(guest, up.network());
-    Map<Setting, String> settings = new TreeMap<>(up.order(local).request().given());
+    Map<Setting, String> settings =
+        new TreeMap<>(up.with(own.machine().withUnbuilt(guest)).order(local).request().given());
     if (facts.existing().isEmpty()) {
       settings.putIfAbsent(
           Setting.MEMORY, Integer.toString(GuestBuilder.usualMemoryMiB(application)));

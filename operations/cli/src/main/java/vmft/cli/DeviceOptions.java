@@ -99,15 +99,22 @@ final class DeviceOptions {
   private RemoteDisk remote;
 
   /** Attaches the disk that the guest comes with, or null, unless an option names another one. */
-  void useDisk(Path image) {
-    if (disk == null && image != null) {
-      disk = image + CHANGES_FILE;
-    }
+  DeviceOptions orDisk(Path image) {
+    return disk == null && image != null ? withDisk(image + CHANGES_FILE) : this;
   }
 
-  /** Lets the guest use this export in the place of the image that it comes with. */
-  void useServer(String uri) {
-    disk = uri;
+  /**
+   * @param argument as {@code --disk} takes it
+   */
+  DeviceOptions withDisk(String argument) {
+    DeviceOptions next = new DeviceOptions();
+    next.tls = tls;
+    next.disk = argument;
+    next.diskReads = diskReads;
+    next.console = console;
+    next.virtio = virtio;
+    next.spec = spec;
+    return next;
   }
 
   /** See {@link TlsOptions#useHostsIn}. */

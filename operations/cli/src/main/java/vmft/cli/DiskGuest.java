@@ -25,8 +25,9 @@ import vmft.trace.TraceException;
  * @param loader the folder of a guest
  */
 record DiskGuest(Path image, Path loader, LoaderReport found) {
-  /** Copies and inspects the disk that the options name, and makes them use the result. */
-  static void prepare(MachineOptions machine, Subcommand command) throws InterruptedException {
+  /** Copies and inspects the disk that the options name, and returns them with the result. */
+  static MachineOptions prepare(MachineOptions machine, Subcommand command)
+      throws InterruptedException {
     Path file = machine.foreignDisk().orElseThrow();
     command.refuse(
         option ->
@@ -55,8 +56,9 @@ record DiskGuest(Path image, Path loader, LoaderReport found) {
               "--no-reboot");
       DiskGuest guest =
           new DiskGuest(image, loader, LoaderReport.of(JavaCommand.of(List.of(), run), file));
-      machine.useDisk(guest);
-      guest.describe(file, machine, command);
+      MachineOptions next = machine.withDisk(guest);
+      guest.describe(file, next, command);
+      return next;
     } catch (IOException e) {
       throw new VmftException(
           Failure.FAILED, "cannot copy %s: %s".formatted(file, TraceException.reason(e)), e);

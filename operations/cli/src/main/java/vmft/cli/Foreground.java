@@ -7,6 +7,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import vmft.cli.terminal.Terminal;
 import vmft.console.netty.ConsoleClient;
 import vmft.control.Registry;
@@ -17,6 +19,7 @@ import vmft.core.Program;
 import vmft.core.VmftException;
 import vmft.event.Event;
 import vmft.host.commands.Checkup;
+import vmft.host.commands.ListedRoute;
 import vmft.host.decisions.Health;
 import vmft.host.loops.Notes;
 import vmft.host.records.Description.Wanted;
@@ -24,6 +27,10 @@ import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
+import vmft.mail.GuestReleases;
+import vmft.mail.ServicesReport;
+import vmft.service.Names;
+import vmft.service.guest.DebianParts;
 
 /**
  * Shows a {@link LocalMachine} in the terminal of the command that runs its hosts: its console, and
@@ -76,6 +83,60 @@ final class Foreground {
     this.err = err;
   }
 
+  /** A command's work at the hosts. */
+  @FunctionalInterface
+  interface Work {
+    void run() throws InterruptedException;
+  }
+
+  /**
+   * Shows the console of a machine with services while a command boots it to change its release. If
+   * that fails, the machine ends.
+   */
+  void showBootDuring(Work work) throws IOException, InterruptedException {
+    screen = new ConsoleScreen(false);
+    hosts.admit(1);
+    CountDownLatch done = new CountDownLatch(1);
+    Thread watcher = Daemon.start("first-console", () -> awaitConsole(done));
+    try {
+      work.run();
+    } catch (VmftException | DebianParts.Explained e) {
+      done.countDown();
+      watcher.join();
+      hosts.endReplicas();
+      awaitHosts();
+      throw e;
+    }
+    done.countDown();
+    watcher.join();
+  }
+
+  private void awaitConsole(CountDownLatch done) {
+    try {
+      Registry registry = hosts.registry();
+      while (!done.await(POLL_WHILE_CHANGING.toMillis(), TimeUnit.MILLISECONDS)) {
+        Checkup now = Checkup.of(registry, registry.read(), machine.name());
+        if (now.holder().isPresent()) {
+          showConsole(now, true);
+          return;
+        }
+      }
+    } catch (IOException | InterruptedException _) {
+      // the next look shows the console, or says what is wrong
+    }
+  }
+
+  /** Starts the services that a boot has held back, if no release has come for them. */
+  private void resumeIfHeld(Checkup now) throws InterruptedException {
+    if (now.holder().map(ReplicaReport::services).filter(ServicesReport::isHeld).isPresent()) {
+      try {
+        new GuestReleases(new ListedRoute(hosts.registry(), machine.name())).resume();
+      } catch (IOException e) {
+        gaps.onceItLasts("Its services have not started: " + Names.printable(e.getMessage()));
+      }
+    }
+  }
+
   /** Returns the exit code, when the machine and its hosts have ended. */
   int run() throws IOException, InterruptedException {
     MachineRecord first = hosts.read();
@@ -89,7 +150,7 @@ final class Foreground {
     hosts.wakeOnChanges();
     try (Terminal terminal = hasServices ? null : Terminal.raw()) {
       isRaw = terminal != null && terminal.isTerminal();
-      screen = new ConsoleScreen(isRaw);
+      screen = screen == null ? new ConsoleScreen(isRaw) : screen;
       while (requestedCode == null) {
         if (!look(hasServices, temporary) && hosts.closeIfIdle()) {
           return ExitStatus.OK.code();
@@ -136,6 +197,7 @@ final class Foreground {
             || (now.holder().isPresent() && record.backup().isEmpty());
     if (now.holder().isPresent()) {
       showConsole(now, hasServices);
+      resumeIfHeld(now);
       hosts.admit(Integer.MAX_VALUE);
     }
     boolean wanted = record.isWanted(Wanted.RUNNING);

@@ -49,13 +49,12 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
   }
 
   int run(LocalMachine machine) throws InterruptedException {
-    up.upOptions().adoptVolumeOf(machine, up.machine().services());
     try {
       machine.volume().noteOnChange().ifPresent(up.command()::note);
       long deadline = LocalHostsCommand.deadline();
       while (true) {
         Optional<Owner> owner = machine.owner();
-        if (owner.filter(it -> it.kind() == Owner.Kind.OTHER).isPresent()) {
+        if (owner.filter(it -> it.kind() == Owner.Kind.OTHER || isPostponed()).isPresent()) {
           throw machine.isRunning();
         } else if (owner.filter(it -> it.kind() == Owner.Kind.FOREGROUND).isPresent()) {
           replaceOther(machine);
@@ -75,6 +74,10 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
     } catch (IOException e) {
       throw machine.failure(e);
     }
+  }
+
+  private boolean isPostponed() {
+    return update instanceof ServiceUpdate.Result.Postponed;
   }
 
   /** Ends the services that another {@code up} runs if this one changes them, or else refuses. */
@@ -142,42 +145,88 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
     LocalHostOptions options = LocalHostOptions.of(machine, up.command().spec);
     LocalReplicas replicas = options.replicas(machine, folder, this::replicaOptions);
     try (EmbeddedHosts hosts = options.hosts(machine, lock, folder, replicas)) {
-      MachineOptions guest = up.machine();
-      boolean temporary = !machine.keepsHosts() && up.keepsNothing();
-      Optional<EmbeddedHosts.Image> image =
-          temporary && !up.command().isGiven("--disk")
-              ? Optional.ofNullable(guest.files().disk())
-                  .map(it -> new EmbeddedHosts.Image(it, FreePorts.next()))
-              : Optional.empty();
-      image.ifPresent(it -> guest.devices().useServer(it.uri()));
-      UpOptions.Order order = up.order(true, update);
-      if (!machine.hasReplicas()) {
-        requireFreePorts(order);
-        replicas.expect(architectureOf(machine, order));
-      }
-      up.command()
-          .note("Starting three hosts in this process. %s Logs go to %s".formatted(LIMIT, folder));
-      if (trace() != null) {
-        up.command()
-            .note(
-                "Each replica records to a file of its own: %s, %1$s.2 and so on"
-                    .formatted(trace()));
-      }
-      hosts.start(
-          image.isPresent()
-              ? State.TEMPORARY_ON_IMAGE
-              : temporary ? State.TEMPORARY : State.STARTED,
-          image);
-      TlsSettings tls = LocalHostOptions.tlsAtData(hosts.read(), machine);
-      try {
-        ListedHosts.with(tls, registry -> describe(registry, machine, order));
-      } catch (VmftException e) {
-        var unused = hosts.closeIfIdle();
-        throw e;
+      Foreground foreground = new Foreground(machine, hosts, up.command().err());
+      if (isPostponed()) {
+        updateAt(hosts, machine, replicas, foreground);
+      } else {
+        bootAt(hosts, machine, replicas);
       }
       machine.announce(Owner.Kind.FOREGROUND);
-      return new Foreground(machine, hosts, up.command().err()).run();
+      return foreground.run();
     }
+  }
+
+  private void bootAt(EmbeddedHosts hosts, LocalMachine machine, LocalReplicas replicas)
+      throws IOException, InterruptedException {
+    MachineOptions guest = up.machine();
+    boolean temporary = !machine.keepsHosts() && up.keepsNothing();
+    Optional<EmbeddedHosts.Image> image =
+        temporary && !up.command().isGiven("--disk")
+            ? Optional.ofNullable(guest.files().disk())
+                .map(it -> new EmbeddedHosts.Image(it, FreePorts.next()))
+            : Optional.empty();
+    UpOptions.Order order =
+        image
+            .map(it -> up.with(guest.withDevices(guest.devices().withDisk(it.uri()))))
+            .orElse(up)
+            .order(true, update);
+    if (!machine.hasReplicas()) {
+      requireFreePorts(order);
+      replicas.expect(architectureOf(machine, order));
+    }
+    TlsSettings tls =
+        start(
+            hosts,
+            machine,
+            image.isPresent()
+                ? State.TEMPORARY_ON_IMAGE
+                : temporary ? State.TEMPORARY : State.STARTED,
+            image);
+    try {
+      ListedHosts.with(tls, registry -> describe(registry, machine, order));
+    } catch (VmftException e) {
+      var _ = hosts.closeIfIdle();
+      throw e;
+    }
+  }
+
+  /** Gives a stopped machine its next release, which takes its guest, as with {@code --detach}. */
+  private void updateAt(
+      EmbeddedHosts hosts, LocalMachine machine, LocalReplicas replicas, Foreground foreground)
+      throws IOException, InterruptedException {
+    ArchitectureFacts facts = ArchitectureFacts.of(machine);
+    machine.architecture().ifPresent(replicas::expect);
+    TlsSettings tls = start(hosts, machine, State.STARTED, Optional.empty());
+    foreground.showBootDuring(() ->
+        ListedHosts.with(
+            tls,
+            registry -> {
+              ServiceUpdate.Done done =
+                  new ServiceUpdate(up, Optional.of(registry), ServiceUpdate.Place.FOREGROUND)
+                      .run(() -> facts);
+              return !(done.result() instanceof ServiceUpdate.Result.Begun)
+                  && describe(
+                      registry,
+                      machine,
+                      done.up().keepingVolumeOf(machine).order(true, done.result()));
+            }));
+  }
+
+  /** Returns the settings of the host that has the machine's data. */
+  private TlsSettings start(
+      EmbeddedHosts hosts, LocalMachine machine, State state, Optional<EmbeddedHosts.Image> image)
+      throws IOException, InterruptedException {
+    up.command()
+        .note(
+            "Starting three hosts in this process. %s Logs go to %s"
+                .formatted(LIMIT, logs.orElse(machine.logs())));
+    if (trace() != null) {
+      up.command()
+          .note(
+              "Each replica records to a file of its own: %s, %1$s.2 and so on".formatted(trace()));
+    }
+    hosts.start(state, image);
+    return LocalHostOptions.tlsAtData(hosts.read(), machine);
   }
 
   private static Architecture architectureOf(LocalMachine machine, UpOptions.Order order) {
@@ -221,6 +270,6 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
   }
 
   private static void requireFreePorts(UpOptions.Order order) {
-    order.request().guest().map(Blueprint::ports).ifPresent(LocalPorts::requireFree);
+    order.request().guest().map(Blueprint::ports).ifPresent(PortCheck::requireFree);
   }
 }

@@ -41,7 +41,10 @@ import vmft.setup.Guests;
 import vmft.tls.TlsSettings;
 import vmft.trace.TraceException;
 
-/** The machine and its guest. Option names follow QEMU's. */
+/**
+ * The machine and its guest. Option names follow QEMU's. What a command learns later goes into a
+ * copy, so that the parsed options never change.
+ */
 public final class MachineOptions {
 
   private static final GuestFolder NO_FOLDER = new GuestFolder(GuestFiles.NONE, null, null);
@@ -136,8 +139,30 @@ public final class MachineOptions {
   private GuestImage loaded;
   private MachineConfig inside;
 
-  /** See {@link #useNoGuest}. */
+  /** See {@link #withUnbuilt}. */
   private Optional<ServiceGuest> unbuilt = Optional.empty();
+
+  /** Leaves out what has been read from the guest's files. */
+  private MachineOptions copy() {
+    MachineOptions copy = new MachineOptions();
+    copy.guest = guest;
+    copy.fileOptions = fileOptions;
+    copy.append = append;
+    copy.memory = memory;
+    copy.harts = harts;
+    copy.mac = mac;
+    copy.engine = engine;
+    copy.wanted = wanted;
+    copy.cpu = cpu;
+    copy.noReboot = noReboot;
+    copy.semihosting = semihosting;
+    copy.devices = devices;
+    copy.loaderOptions = loaderOptions;
+    copy.diskGuest = diskGuest;
+    copy.diskName = diskName;
+    copy.unbuilt = unbuilt;
+    return copy;
+  }
 
   /** Name or file of the guest; null if options name its files. */
   public String guest() {
@@ -157,21 +182,18 @@ public final class MachineOptions {
   }
 
   /** The guest has just been built. Its folder has the name that was typed. */
-  void useGuest(Path built) {
-    guest = built.toString();
-    forgetLoaded(Optional.empty());
+  MachineOptions withGuest(Path built) {
+    MachineOptions next = copy();
+    next.guest = built.toString();
+    next.unbuilt = Optional.empty();
+    return next;
   }
 
-  /** The name that was typed means only a running machine, which may get these services. */
-  void useNoGuest(ServiceGuest services) {
-    forgetLoaded(Optional.of(services));
-  }
-
-  private void forgetLoaded(Optional<ServiceGuest> services) {
-    unbuilt = services;
-    folder = services.isPresent() ? NO_FOLDER : null;
-    inside = null;
-    loaded = null;
+  /** The name that was typed means no guest, but a machine that may get these services. */
+  MachineOptions withUnbuilt(ServiceGuest services) {
+    MachineOptions next = copy();
+    next.unbuilt = Optional.of(services);
+    return next;
   }
 
   /** The guest's file, if it is a disk that has not been copied yet. */
@@ -188,19 +210,20 @@ public final class MachineOptions {
   }
 
   /** The typed disk has been copied. The loader is the guest from now on. */
-  void useDisk(DiskGuest copied) {
-    diskName = guestName();
-    diskGuest = copied;
-    mac = mac != null ? mac : copied.found().mac().map(Object::toString).orElse(null);
-    useGuest(copied.loader());
+  MachineOptions withDisk(DiskGuest copied) {
+    MachineOptions next = withGuest(copied.loader());
+    next.diskName = guestName();
+    next.diskGuest = copied;
+    return copied.found().mac().map(next::orMac).orElse(next);
   }
 
   /** The typed disk means only the machine that has been made of it. */
-  void useMachineOfDisk() {
-    diskName = guestName();
-    guest = null;
-    wanted = wanted == Architecture.AMD64 ? null : wanted;
-    forgetLoaded(Optional.empty());
+  MachineOptions withMachineOfDisk() {
+    MachineOptions next = copy();
+    next.diskName = guestName();
+    next.guest = null;
+    next.wanted = wanted == Architecture.AMD64 ? null : wanted;
+    return next;
   }
 
   /** The copy of a disk that is the guest. */
@@ -220,11 +243,6 @@ public final class MachineOptions {
         .orElse(CardName.USUAL);
   }
 
-  /** The name that was typed is that of a guest which has not been built. */
-  void forgetGuest() {
-    guest = null;
-  }
-
   /** Returns what the guest says about its services, or empty unless it has some. */
   Optional<ServiceGuest> services() {
     Optional<ServiceGuest> found =
@@ -234,8 +252,16 @@ public final class MachineOptions {
     return found;
   }
 
-  void addBootArguments(String more) {
-    append = bootArguments() + " " + more;
+  MachineOptions withBootArguments(String more) {
+    MachineOptions next = copy();
+    next.append = bootArguments() + " " + more;
+    return next;
+  }
+
+  MachineOptions withDevices(DeviceOptions others) {
+    MachineOptions next = copy();
+    next.devices = others;
+    return next;
   }
 
   DeviceOptions devices() {
@@ -297,10 +323,10 @@ public final class MachineOptions {
   }
 
   /** Takes this guest, unless the options name any. */
-  public void useByDefault(String name) {
-    if (guest == null && fileOptions.files().equals(GuestFiles.NONE)) {
-      guest = name;
-    }
+  public MachineOptions orGuest(String name) {
+    return guest == null && fileOptions.files().equals(GuestFiles.NONE)
+        ? withGuest(Path.of(name))
+        : this;
   }
 
   /** Whether the options name a guest that exists on this host. */
@@ -327,7 +353,7 @@ public final class MachineOptions {
 
   private GuestFolder folder() {
     if (folder == null) {
-      Path path = guest == null ? null : Guests.resolve(guest());
+      Path path = guest == null || unbuilt.isPresent() ? null : Guests.resolve(guest());
       folder = path != null && GuestFolder.isOne(path) ? GuestFolder.read(path) : NO_FOLDER;
     }
     return folder;
@@ -342,12 +368,14 @@ public final class MachineOptions {
   }
 
   /** Gives the network card this address unless an option names one. */
-  void useMac(MacAddress address) {
-    mac = mac == null ? address.toString() : mac;
+  MachineOptions orMac(MacAddress address) {
+    MachineOptions next = copy();
+    next.mac = mac == null ? address.toString() : mac;
+    return next;
   }
 
   public MachineConfig config() {
-    devices.useDisk(copiedDisk().orElse(folder().files().disk()));
+    devices = devices.orDisk(copiedDisk().orElse(folder().files().disk()));
     return config(true);
   }
 
@@ -526,9 +554,11 @@ public final class MachineOptions {
   }
 
   /** Leaves out the extensions that some engines lack. */
-  public void useCommonInstructions() {
+  public MachineOptions withCommonInstructions() {
     requireRiscv("a comparison of engines");
-    cpu = "rv64gc";
+    MachineOptions next = copy();
+    next.cpu = "rv64gc";
+    return next;
   }
 
   /** Creates a machine with the instruction set that every engine has. */

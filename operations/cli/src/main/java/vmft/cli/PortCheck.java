@@ -7,21 +7,42 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import vmft.control.Registry;
 import vmft.core.Failure;
+import vmft.core.Program;
 import vmft.core.VmftException;
+import vmft.host.decisions.UpRequest;
 import vmft.host.records.Blueprint;
+import vmft.host.records.Setting;
 import vmft.local.LocalMachine;
 import vmft.net.Publication;
+import vmft.run.Ports;
+import vmft.tls.Hosts;
 
-/**
- * Refuses a port that is taken on one computer. Hosts would keep trying, because on a list another
- * one may have the port.
- */
-final class LocalPorts {
-  private LocalPorts() {}
+/** Refuses ports that a machine could not publish. */
+final class PortCheck {
+  private PortCheck() {}
 
-  /** Checks the ports that an update adds to a running machine. */
+  /** Refuses ports that belong to the hosts. */
+  static void refusePortsOf(Hosts hosts, UpRequest request) {
+    for (Publication port : portsOf(request)) {
+      if (port.protocol() != Publication.Protocol.UDP && Ports.isOfHosts(port.port(), hosts)) {
+        throw VmftException.badInput(
+            Program.named("--publish: port %d belongs to ./vmft host; choose another one"),
+            port.port());
+      }
+    }
+  }
+
+  private static List<Publication> portsOf(UpRequest request) {
+    return Stream.ofNullable(request.given().get(Setting.PUBLISH))
+        .flatMap(it -> Stream.of(it.split(" ")))
+        .map(Publication::parse)
+        .toList();
+  }
+
+  /** Checks the ports that a change adds to a machine whose hosts run. */
   static void requireFree(Registry registry, Blueprint present, Blueprint next) {
     if (registry.hosts().localFolder().isPresent()) {
       requireFree(
@@ -31,6 +52,7 @@ final class LocalPorts {
     }
   }
 
+  /** For one computer. Its hosts would keep trying, because on a list another may have the port. */
   static void requireFree(List<Publication> ports) {
     for (Publication port : ports) {
       InetSocketAddress address = new InetSocketAddress(port.host(), port.port());

@@ -60,8 +60,15 @@ final class ProtectCommand extends Subcommand {
     }
     Services network =
         switchAddress == null ? Services.NONE : new Services(null, switchAddress.toString(), null);
-    return new UpArguments(
-            this, machine, upOptions, service, protocol, network, EventSink.human(System.err)::note)
-        .onThisComputer(true, Optional.ofNullable(directory).map(it -> RunFolder.create(spec, it)));
+    return new LocalSite(true, Optional.ofNullable(directory).map(it -> RunFolder.create(spec, it)))
+        .run(
+            new UpArguments(
+                this,
+                machine,
+                upOptions,
+                service,
+                protocol,
+                network,
+                EventSink.human(System.err)::note));
   }
 }

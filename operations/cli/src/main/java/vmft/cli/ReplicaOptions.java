@@ -105,6 +105,19 @@ final class ReplicaOptions {
     return options;
   }
 
+  ReplicaOptions with(MachineOptions machine) {
+    ReplicaOptions next = new ReplicaOptions();
+    next.spec = spec;
+    next.options = machine;
+    next.consoleOptions = consoleOptions;
+    next.events = events;
+    next.death = death;
+    next.trace = trace;
+    next.switchAddress = switchAddress;
+    next.bridge = bridge;
+    return next;
+  }
+
   EventOptions events() {
     return events;
   }

@@ -69,7 +69,7 @@ final class RollbackCommand extends HistoryCommand {
     Optional<Release> present = services.state().recipe().flatMap(Release::parse);
     Target target = service == null ? whole(services, present) : oneService(services, present);
     Blueprint next = target.looks.of(services.blueprint());
-    LocalPorts.requireFree(services.registry(), services.blueprint(), next);
+    PortCheck.requireFree(services.registry(), services.blueprint(), next);
     Stream<String> ports =
         Stream.of("published ports " + next.ports())
             .filter(_ -> !next.ports().equals(services.blueprint().ports()));

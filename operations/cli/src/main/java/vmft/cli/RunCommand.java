@@ -170,13 +170,16 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
                 "%s: run would drop the guest's writes at the end. To keep them, use ./vmft up; to drop them, add --discard-writes"),
             own.machine().foreignDisk().get());
       }
-      DiskGuest.prepare(own.machine(), this);
+      own = own.with(DiskGuest.prepare(own.machine(), this));
     } else if (discardsWrites && from == null) {
       throw VmftException.badInput(
           "--discard-writes needs a disk as the guest; with --disk, write FILE,mode=cow");
     }
-    service.buildFor(
-        own.machine(), () -> ArchitectureFacts.of(LocalMachine.named(own.machine().guestName())));
+    own =
+        own.with(
+            service.buildFor(
+                own.machine(),
+                () -> ArchitectureFacts.of(LocalMachine.named(own.machine().guestName()))));
     Optional<ServiceGuest> services = from == null ? own.machine().services() : Optional.empty();
     if (services.isEmpty() && volume != null) {
       throw VmftException.badInput(
@@ -192,7 +195,7 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
     if (isGiven("--switch") || isGiven("--bridge")) {
       guest.requireNoPrivatePorts();
     } else {
-      uplinks.usePorts(guest.ports());
+      uplinks = uplinks.orPorts(guest.ports());
     }
     hasServices = true;
     if (isGiven("--disk")) {
@@ -202,7 +205,7 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
       if (!typed()
           .matchedOptionValue("--append", "")
           .contains("vmft.volume=")) { // else the caller has chosen all of them
-        own.machine().addBootArguments("vmft.once vmft.volume=" + guest.volume().path());
+        own = own.with(bootingOnce(guest.volume()));
       }
       return runMachine();
     }
@@ -218,12 +221,15 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
       machine.setArchitecture(own.machine().architecture());
       kept.prepare(used);
       machine.announce(LocalMachine.Owner.Kind.OTHER);
-      own.machine().addBootArguments("vmft.once vmft.volume=" + used.path());
-      own.machine().devices().useDisk(kept.image());
+      own = own.with(bootingOnce(used).withDevices(own.machine().devices().orDisk(kept.image())));
       return runMachine();
     } catch (IOException e) {
       throw machine.failure(e);
     }
+  }
+
+  private MachineOptions bootingOnce(VolumeSetting used) {
+    return own.machine().withBootArguments("vmft.once vmft.volume=" + used.path());
   }
 
   /**

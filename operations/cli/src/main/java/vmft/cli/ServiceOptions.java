@@ -166,13 +166,13 @@ final class ServiceOptions {
     return !command().isEmpty() || typed.matchedOptions().stream().anyMatch(ServiceOptions::isOne);
   }
 
-  /** Builds the guest, if the command describes a service, and lets the machine use it. */
-  void buildFor(MachineOptions machine, ArchitectureFacts.Inquiry facts)
+  /** Returns the machine with a new guest, if the command describes a service. */
+  MachineOptions buildFor(MachineOptions machine, ArchitectureFacts.Inquiry facts)
       throws InterruptedException {
-    if (areGiven()) {
-      machine.useGuest(
-          build(machine.guest(), machine.wanted(), facts, GuestBuilder.Defaults.USUAL));
-    }
+    return areGiven()
+        ? machine.withGuest(
+            build(machine.guest(), machine.wanted(), facts, GuestBuilder.Defaults.USUAL))
+        : machine;
   }
 
   /** What a command does with the services, while their files are at hand. */

@@ -53,6 +53,12 @@ final class ServiceUpdate {
     /** They have it now, and work. */
     record Updated() implements Result {}
 
+    /** Nothing: the guest is moving to the release, and the command shows its console. */
+    record Begun() implements Result {}
+
+    /** All of it, and the first half too: the machine's hosts will run in this command. */
+    record Postponed() implements Result {}
+
     /** The release waits on the volume for a boot with this wish. */
     record Staged(BootWish wish, long number, Looks looks) implements Result {}
 
@@ -60,13 +66,30 @@ final class ServiceUpdate {
     record Shown() implements Result {}
   }
 
-  private final UpArguments up;
+  /**
+   * The end of the first half.
+   *
+   * @param up with the guest, or with what is known of the machine instead
+   */
+  record Done(UpArguments up, Result result) {}
+
+  /** Where the machine's hosts run. */
+  enum Place {
+    LIST,
+    /** In another process of this computer. */
+    LOCAL,
+    /** In this process. */
+    FOREGROUND
+  }
+
+  private UpArguments up;
   private final ReleaseOptions options;
   private final String name;
 
   /** The machine's arbiter, or empty if it has no hosts that run. */
   private final Optional<Registry> registry;
 
+  private final Place place;
   private final boolean local;
   private Optional<RunningServices> running = Optional.empty();
   private boolean hasLooked;
@@ -79,15 +102,21 @@ final class ServiceUpdate {
   /** What an update changes in the description. */
   private Looks looks;
 
-  ServiceUpdate(UpArguments up, Optional<Registry> registry, boolean local) {
+  ServiceUpdate(UpArguments up, Optional<Registry> registry, Place place) {
     this.up = up;
     this.options = up.upOptions().release();
     this.name = up.name();
     this.registry = registry;
-    this.local = local;
+    this.place = place;
+    this.local = place != Place.LIST;
   }
 
-  Result run(ArchitectureFacts.Inquiry facts) throws InterruptedException {
+  Done run(ArchitectureFacts.Inquiry facts) throws InterruptedException {
+    Result result = update(facts);
+    return new Done(up, result);
+  }
+
+  private Result update(ArchitectureFacts.Inquiry facts) throws InterruptedException {
     if (!up.service().areGiven()) {
       return up.upOptions().isDry() ? showBoot(List.of()) : new Result.Built();
     }
@@ -144,8 +173,14 @@ final class ServiceUpdate {
       running = RunningServices.of(registry.get(), name, !anew, up.notes());
       MachineRecord machine = registry.get().readMachine(name);
       if (running.isEmpty() && mayWake(machine, anew)) {
-        up.machine().useNoGuest(ServiceGuest.withoutPorts(isRouted(machine)));
-        UpRequest settings = up.order(local).request();
+        UpRequest settings =
+            with(ServiceGuest.withoutPorts(isRouted(machine))).order(local).request();
+        Blueprint present = machine.blueprint().orElseThrow();
+        PortCheck.requireFree(
+            registry.get(),
+            present,
+            new Looks(Optional.ofNullable(settings.given().get(Setting.PUBLISH)), Optional.empty())
+                .of(present));
         if (!local) {
           up.checkAtHosts(registry.get(), settings);
         }
@@ -154,6 +189,10 @@ final class ServiceUpdate {
         running = RunningServices.of(registry.get(), name, true, up.notes());
       }
     });
+  }
+
+  private UpArguments with(ServiceGuest unbuilt) {
+    return up.with(up.machine().withUnbuilt(unbuilt));
   }
 
   private static boolean isRouted(MachineRecord machine) {
@@ -170,7 +209,7 @@ final class ServiceUpdate {
                 : !up.service().hasFiles());
     return machine.described().filter(it -> it.blueprint().hasServices()).isPresent()
         && (machine.isOff() || machine.state() == MachineState.SAVED || anew)
-        && up.upOptions().detaches()
+        && (up.upOptions().detaches() || place == Place.FOREGROUND)
         && !up.upOptions().isDry()
         && keepsGuest;
   }
@@ -184,7 +223,7 @@ final class ServiceUpdate {
     } else if (release.isEmpty()) {
       if (options.service().isPresent()) {
         throw VmftException.badInput(
-            "--service needs a machine with a Compose file that runs, or a stopped one and --detach");
+            "--service needs a machine with a Compose file; if that is stopped, add --detach");
       }
       return Optional.empty();
     }
@@ -249,15 +288,12 @@ final class ServiceUpdate {
   private Result build(GuestBuilder builder, Draft draft, boolean isAmendment)
       throws IOException, InterruptedException {
     Path guest = builder.build(draft, GuestBuilder.Defaults.USUAL, !isAmendment);
-    up.machine().useGuest(guest);
+    up = up.with(up.machine().withGuest(guest));
     return new Result.Built();
   }
 
   private UpRequest request(ServiceGuest guest, Blueprint present) {
-    up.machine().useNoGuest(guest);
-    if (up.upOptions().takesPortsOf(guest, up.network())) {
-      up.upOptions().keepAddressOf(present);
-    }
+    up = with(guest).keepingAddressOf(present);
     return up.order(local).request();
   }
 
@@ -267,11 +303,11 @@ final class ServiceUpdate {
     List<Setting> differences = new ArrayList<>(request.differences(present));
     Optional<String> ports = Optional.empty();
     if (present.usesGateways() && differences.remove(Setting.PUBLISH)) {
-      up.upOptions().refusePortsOf(services.registry().hosts());
+      PortCheck.refusePortsOf(services.registry().hosts(), request);
       ports = Optional.of(request.given().get(Setting.PUBLISH));
     }
     looks = new Looks(ports, Optional.of(draft.imageNames()));
-    LocalPorts.requireFree(services.registry(), present, looks.of(present));
+    PortCheck.requireFree(services.registry(), present, looks.of(present));
     if (!draft.application().routed()
         && draft.application().needsRoutes()
         && looks.of(present).ports().stream()
@@ -331,8 +367,9 @@ final class ServiceUpdate {
           delivery.sendParts(update.dropped());
           services.begin(next, looks);
         });
+        boolean watches = holdsMachine && place == Place.FOREGROUND;
         holdsMachine = false;
-        return new Result.Updated();
+        return watches ? new Result.Begun() : new Result.Updated();
       }
       case UpdatePlan.Boot boot -> {
         if (boot.withNewGuest()) {

@@ -1,16 +1,11 @@
 package vmft.cli;
 
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import picocli.CommandLine.Model.OptionSpec;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
-import vmft.core.MachineId;
 import vmft.core.Program;
 import vmft.core.VmftException;
 import vmft.host.HostService;
@@ -21,7 +16,7 @@ import vmft.host.commands.RunningServices;
 import vmft.host.commands.ServiceOperator;
 import vmft.host.commands.UpdateWatch;
 import vmft.host.decisions.UpRequest;
-import vmft.host.files.Blueprints;
+import vmft.host.records.Blueprint;
 import vmft.host.records.Setting;
 import vmft.local.LocalMachine;
 import vmft.mail.ServicesReport;
@@ -43,7 +38,8 @@ record UpArguments(
     ServiceOptions service,
     ProtocolOptions protocol,
     Services network,
-    Consumer<String> notes) {
+    Consumer<String> notes,
+    UpOptions.Known known) {
   /** What a detached machine takes besides its settings. */
   private static final Set<String> DETACHED =
       Set.of(
@@ -51,6 +47,36 @@ record UpArguments(
 
   /** What a machine on one computer takes besides that, and besides the options of its hosts. */
   private static final Set<String> LOCAL = Set.of("--trace", "--interactive", "--dir");
+
+  UpArguments(
+      Subcommand command,
+      MachineOptions machine,
+      UpOptions upOptions,
+      ServiceOptions service,
+      ProtocolOptions protocol,
+      Services network,
+      Consumer<String> notes) {
+    this(command, machine, upOptions, service, protocol, network, notes, UpOptions.Known.NOTHING);
+  }
+
+  UpArguments with(MachineOptions other) {
+    return new UpArguments(command, other, upOptions, service, protocol, network, notes, known);
+  }
+
+  private UpArguments with(UpOptions.Known other) {
+    return new UpArguments(command, machine, upOptions, service, protocol, network, notes, other);
+  }
+
+  /** Keeps the ports of a Compose file from replacing the address of a machine. */
+  UpArguments keepingAddressOf(Blueprint present) {
+    return with(new UpOptions.Known(present.sharesCard(), known.volume()));
+  }
+
+  /** Keeps to the volume that an earlier command has left on this computer. */
+  UpArguments keepingVolumeOf(LocalMachine local) {
+    return with(
+        new UpOptions.Known(known.hasAddress(), upOptions.volumeOf(local, machine.services())));
+  }
 
   /** The name of the machine. */
   String name() {
@@ -112,7 +138,7 @@ record UpArguments(
   }
 
   UpOptions.Order order(boolean local) {
-    return upOptions.order(machine, network, local, command::isGiven);
+    return upOptions.order(machine, network, known, local, command::isGiven);
   }
 
   /** The same, with what the first half of the command has left for a boot. */
@@ -124,9 +150,9 @@ record UpArguments(
         : order;
   }
 
-  /** Refuses a request that the hosts of a list could not honour. Call it after {@link #order}. */
+  /** Refuses a request that the hosts of a list could not honour. */
   void checkAtHosts(Registry registry, UpRequest request) throws IOException, InterruptedException {
-    upOptions.refusePortsOf(registry.hosts());
+    PortCheck.refusePortsOf(registry.hosts(), request);
     if (upOptions.detaches()) {
       HostService.requireRunning(registry.hosts());
     }
@@ -141,76 +167,28 @@ record UpArguments(
     return new ServiceOperator(registry, name, notes).up(order.request(), order.sources());
   }
 
-  private ServiceUpdate.Result buildOrUpdate(LocalMachine local) throws InterruptedException {
-    ArchitectureFacts.Inquiry facts = () -> ArchitectureFacts.of(local);
-    boolean runs;
-    boolean wakes;
-    try {
-      runs =
-          (service.areGiven() || upOptions.isDry())
-              && (local.hasRunningHosts() || (local.keepsHosts() && local.hasReplicas()));
-      wakes =
-          !runs
-              && service.areGiven()
-              && upOptions.detaches()
-              && !upOptions.isDry()
-              && local.keepsHosts();
-      if (wakes) {
-        upOptions.adoptVolumeOf(local, Optional.empty());
-        local.volume().noteOnChange().ifPresent(command::note);
-      }
-    } catch (IOException e) {
-      throw local.failure(e);
-    }
-    if (!runs && !wakes) {
-      return new ServiceUpdate(this, Optional.empty(), true).run(facts);
-    }
-    List<ServiceUpdate> attempt = new ArrayList<>();
-    try {
-      return LocalHostsCommand.withHosts(
-          local,
-          runs ? LocalHostOptions.of(local) : LocalHostOptions.of(local, command.spec),
-          local.architecture().filter(_ -> wakes),
-          registry -> {
-            attempt.add(new ServiceUpdate(this, Optional.of(registry), true));
-            return attempt.getFirst().run(facts);
-          });
-    } finally {
-      if (attempt.stream().anyMatch(ServiceUpdate::hasStoppedAgain)) {
-        LocalHostsCommand.awaitEnd(local, local.owner());
-      }
-    }
-  }
-
   /**
    * Copies the disk that is the guest. A machine that exists keeps its volume, which is newer.
    *
    * @param exists whether a machine has the name
    */
-  void useDisk(boolean exists) throws InterruptedException {
+  UpArguments withDisk(boolean exists) throws InterruptedException {
     if (exists && !upOptions.discardsDisk()) {
       command.note(
           Program.named(
                   "%s exists, and keeps its own disk. For a new machine from %s, add --name, or first: ./vmft remove %1$s --discard")
               .formatted(name(), machine.foreignDisk().orElseThrow()));
-      machine.useMachineOfDisk();
+      return with(machine.withMachineOfDisk());
     } else if (upOptions.isDry()) {
       throw VmftException.badInput(
           "--dry-run is for services; a new machine from a disk always boots");
-    } else {
-      DiskGuest.prepare(machine, command);
     }
+    return with(DiskGuest.prepare(machine, command));
   }
 
   /** Whether nothing of a new machine outlives its replicas. */
   boolean keepsNothing() {
     return machine.services().isEmpty() && machine.copiedDisk().isEmpty() && !upOptions.keepsData();
-  }
-
-  /** Ends a command that has updated the machine of another one. */
-  int endUpdated() {
-    command.println(name() + " is updated.");
-    return ExitStatus.OK.code();
   }
 
   /**
@@ -267,49 +245,5 @@ record UpArguments(
         || MachineOptions.belongsTo(UpOptions.class, option)
         || MachineOptions.belongsTo(ReleaseOptions.class, option)
         || DETACHED.contains(option.longestName());
-  }
-
-  /**
-   * Runs the machine on this computer, which has three hosts of its own if there are no others.
-   *
-   * @param anotherOne whether a guest that keeps nothing gets a new machine if one has its name
-   */
-  int onThisComputer(boolean anotherOne, Optional<Path> logs) throws InterruptedException {
-    checkForThisComputer();
-    if (machine.foreignDisk().isPresent()) {
-      LocalMachine known = LocalMachine.named(name());
-      useDisk(known.exists());
-    }
-    if (service.areGiven()) {
-      service.check(machine.guest());
-    }
-    LocalMachine local = LocalMachine.named(name());
-    ServiceUpdate.Result update = buildOrUpdate(local);
-    if (update instanceof ServiceUpdate.Result.Shown) {
-      return ExitStatus.OK.code();
-    } else if (update instanceof ServiceUpdate.Result.Updated
-        && local
-            .owner()
-            .filter(it -> it.kind() == LocalMachine.Owner.Kind.FOREGROUND)
-            .isPresent()) {
-      return endUpdated();
-    }
-    if (!machine.hasGuest() && !local.keepsHosts() && local.owner().isEmpty()) {
-      if (local.exists()) {
-        throw VmftException.badInput(
-            "%s has only its volume; repeat the whole command that has started it", local.name());
-      }
-      var unusedFiles = machine.files(); // says which guests there are
-    }
-    if (machine.services().isPresent() && !command.isGiven(ArchitectureChoice.CHANGE_OPTION)) {
-      local.requireArchitecture(machine.architecture());
-    }
-    if (network.hasNetwork()) { // other machines may be in that network
-      machine.useMac(Blueprints.macOf(MachineId.create(local.name())));
-    }
-    LocalUp start = new LocalUp(this, logs, update);
-    return anotherOne && keepsNothing() && !upOptions.detaches() && !command.isGiven("--name")
-        ? start.runAnother(local.name())
-        : start.run(local);
   }
 }

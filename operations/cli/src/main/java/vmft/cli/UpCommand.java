@@ -9,15 +9,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import vmft.control.Registry;
 import vmft.control.ThisHost;
-import vmft.host.HostService;
 import vmft.host.adapters.RemoteCluster;
-import vmft.host.agent.Agent;
 import vmft.host.commands.Outcome;
 import vmft.host.commands.ServiceOperator;
-import vmft.host.files.Blueprints;
-import vmft.host.files.MachineFolder;
 import vmft.host.loops.Poll;
-import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineState;
 
@@ -61,70 +56,16 @@ final class UpCommand extends Subcommand {
         new UpArguments(
             this, own.machine(), upOptions, service, protocol, own.givenNetwork(), this::tell);
     if (ThisHost.list(own.machine().tls()).isEmpty()) {
-      return up.onThisComputer(false, Optional.empty());
+      return new LocalSite(false, Optional.empty()).run(up);
     }
     up.checkForList();
-    return ListedHosts.with(own.machine().tls(), registry -> start(registry, up));
-  }
-
-  private int start(Registry registry, UpArguments up) throws IOException, InterruptedException {
-    if (own.machine().foreignDisk().isPresent()) {
-      up.useDisk(read(registry).machine(up.name()).blueprint().isPresent());
-    }
-    if (service.areGiven()) {
-      service.check(own.machine().guest());
-    }
-    String name = up.name();
-    ServiceUpdate.Result update =
-        new ServiceUpdate(up, Optional.of(registry), false)
-            .run(() ->
-                ArchitectureFacts.of(ListedHosts.with(own.machine().tls(), this::read), name));
-    if (update instanceof ServiceUpdate.Result.Shown) {
-      return ExitStatus.OK.code();
-    } else if (update instanceof ServiceUpdate.Result.Updated
-        && !upOptions.detaches()
-        && MachineFolder.of(registry.hosts(), name).isLocked()) {
-      return up.endUpdated(); // this host has a replica already
-    }
-    own.watchStdin();
-    own.machine().useMac(Blueprints.macOf(registry.hosts().machine(name)));
-    if (own.machine()
-        .services()
-        .filter(it -> upOptions.takesPortsOf(it, up.network()))
-        .isPresent()) {
-      read(registry).machine(name).blueprint().ifPresent(upOptions::keepAddressOf);
-    }
-    UpOptions.Order order = up.order(false, update);
-    up.checkAtHosts(registry, order.request());
-    order
-        .request()
-        .guest()
-        .filter(Blueprint::sharesCard)
-        .flatMap(Blueprint::lan)
-        .ifPresent(own.machine()::requireReachableAt);
-    boolean isUpdate = up.describe(registry, name, order);
-    if (!upOptions.detaches()) {
-      return AgentRun.run(
-          registry,
-          own,
-          verbose.audience(),
-          protocol.settings(),
-          new Agent.Assignment(name, true, order.sources().ownDisk(), up.network()));
-    }
-    out().println(up.awaitEnd(registry, update, isUpdate, this::tell));
-    return ExitStatus.OK.code();
+    return ListedHosts.with(
+        own.machine().tls(),
+        registry -> new ListedSite(registry, own, verbose, upOptions.detaches()).run(up));
   }
 
   private void tell(String line) {
     own.events().sink().note(line);
-  }
-
-  private Fleet read(Registry registry) throws IOException, InterruptedException {
-    if (upOptions.detaches()) {
-      HostService.requireRunning(registry.hosts());
-    }
-    return RemoteCluster.run(
-        registry, this::tell, it -> Poll.readBeforeCommand(it, !upOptions.detaches()));
   }
 
   /** Returns one line, when the machine is protected and its services have started. */

@@ -35,10 +35,8 @@ import vmft.net.tap.HostNetwork;
 import vmft.protocol.Roster;
 import vmft.run.Disks;
 import vmft.run.MachineOffer.Services;
-import vmft.run.Ports;
 import vmft.service.ArchitectureChoice;
 import vmft.store.SnapshotFile;
-import vmft.tls.Hosts;
 
 /** What {@code vmft up} describes besides the machine itself, and what it may replace. */
 final class UpOptions {
@@ -73,8 +71,6 @@ final class UpOptions {
               + " listen on (default: all; on one computer, 127.0.0.1). A machine without this option has no network, unless"
               + " --address, --bridge or --switch names one.")
   private List<String> typedPorts = List.of();
-
-  private List<Publication> ports = List.of();
 
   @Mixin private HostPortOption hostPorts;
 
@@ -170,11 +166,15 @@ final class UpOptions {
           "Only say which services would get new containers, or that the machine would boot.")
   private boolean isDry;
 
-  /** The default for a guest with services, in the place of its own. */
-  private Optional<VolumeSetting> leftVolume = Optional.empty();
-
-  /** Whether the machine has an address of its own already. */
-  private boolean hasAddress;
+  /**
+   * What a command has learnt about a machine that exists.
+   *
+   * @param hasAddress whether it has one of its own, which the ports of a Compose file leave alone
+   * @param volume the default for a guest with services, in the place of its own
+   */
+  record Known(boolean hasAddress, Optional<VolumeSetting> volume) {
+    static final Known NOTHING = new Known(false, Optional.empty());
+  }
 
   /**
    * Checks a publication, and leaves it as text, because the address that it leaves out depends on
@@ -227,8 +227,11 @@ final class UpOptions {
     return volume != null || durable || content != null;
   }
 
-  /** Keeps to the volume that an earlier command has left on this computer. */
-  void adoptVolumeOf(LocalMachine machine, Optional<ServiceGuest> services) {
+  /**
+   * Checks the options against the volume that an earlier command has left on this computer.
+   * Returns its setting, if the services get that.
+   */
+  Optional<VolumeSetting> volumeOf(LocalMachine machine, Optional<ServiceGuest> services) {
     LocalVolume left = machine.volume();
     if (left.exists() && (content != null || !discardedDisks.isEmpty())) {
       throw VmftException.badInput(
@@ -240,9 +243,10 @@ final class UpOptions {
     if (volume != null) {
       services.ifPresent(it -> it.check(volume));
       left.check(volume, services.filter(it -> !it.routed()).isPresent());
-    } else if (left.exists() && services.isPresent()) {
-      leftVolume = left.setting();
     }
+    return volume == null && left.exists() && services.isPresent()
+        ? left.setting()
+        : Optional.empty();
   }
 
   /** Whether the guest has ports to publish, and no option names another way in. */
@@ -251,28 +255,6 @@ final class UpOptions {
         && typedPorts.isEmpty()
         && addresses.isEmpty()
         && !network.hasNetwork();
-  }
-
-  /**
-   * Keeps the ports of a Compose file from replacing the machine's address. Call it before {@link
-   * #order}.
-   */
-  void keepAddressOf(Blueprint machine) {
-    hasAddress = machine.sharesCard();
-  }
-
-  /**
-   * Refuses ports that belong to the hosts. Call it after {@link #order}, which adds the ports of
-   * the guest.
-   */
-  void refusePortsOf(Hosts hosts) {
-    for (Publication port : ports) {
-      if (port.protocol() != Publication.Protocol.UDP && Ports.isOfHosts(port.port(), hosts)) {
-        throw VmftException.badInput(
-            Program.named("--publish: port %d belongs to ./vmft host; choose another one"),
-            port.port());
-      }
-    }
   }
 
   String name(MachineOptions machine) {
@@ -284,15 +266,19 @@ final class UpOptions {
    * @param local whether the hosts are those of one computer, which run every machine detached
    * @param isGiven whether the command has an option
    */
-  Order order(MachineOptions machine, Services network, boolean local, Predicate<String> isGiven) {
+  Order order(
+      MachineOptions machine,
+      Services network,
+      Known known,
+      boolean local,
+      Predicate<String> isGiven) {
     Optional<ServiceGuest> services = machine.services();
-    services.ifPresent(it -> adopt(it, network));
-    ports =
-        typedPorts.stream()
+    List<Publication> ports =
+        services.map(it -> portsWith(it, network, known)).orElse(typedPorts).stream()
             .flatMap(it -> PortRange.expand(it).stream())
             .map(it -> publication(it, local))
             .toList();
-    check(network, isGiven);
+    check(ports, network, isGiven);
     AddressOptions own = AddressOptions.parse(addresses, gateways, dns);
 
     Map<Setting, String> settings =
@@ -346,7 +332,7 @@ final class UpOptions {
     services.ifPresent(it -> {
       settings.put(Setting.SERVICES, it.images());
       if (!settings.containsKey(Setting.DISK)) {
-        settings.putIfAbsent(Setting.VOLUME, leftVolume.orElse(it.volume()).toString());
+        settings.putIfAbsent(Setting.VOLUME, known.volume().orElse(it.volume()).toString());
       }
     });
     if (name != null
@@ -413,16 +399,16 @@ final class UpOptions {
     return backups;
   }
 
-  void adopt(ServiceGuest guest, Services network) {
+  /** Checks the options against a guest with services, and returns the ports to publish. */
+  private List<String> portsWith(ServiceGuest guest, Services network, Known known) {
     guest.check(volume);
     boolean usesAddress =
-        !network.hasNetwork() && (!addresses.isEmpty() || (hasAddress && typedPorts.isEmpty()));
+        !network.hasNetwork()
+            && (!addresses.isEmpty() || (known.hasAddress && typedPorts.isEmpty()));
     if (network.bridge() != null || usesAddress) {
       guest.requireNoPrivatePorts();
     }
-    if (takesPortsOf(guest, network) && !hasAddress) {
-      typedPorts = guest.ports();
-    }
+    return takesPortsOf(guest, network) && !known.hasAddress ? guest.ports() : typedPorts;
   }
 
   private VolumeSetting rootVolume(Path image) {
@@ -442,7 +428,7 @@ final class UpOptions {
     }
   }
 
-  private void check(Services network, Predicate<String> isGiven) {
+  private void check(List<Publication> ports, Services network, Predicate<String> isGiven) {
     long networks = Stream.of(network.network(), network.bridge()).filter(Objects::nonNull).count();
     if (networks + (ports.isEmpty() ? 0 : 1) > 1) {
       throw VmftException.badInput(

@@ -46,10 +46,13 @@ final class UplinkOptions {
   private String tap;
 
   /** Publishes a guest's own ports, unless options name some. */
-  void usePorts(List<String> own) {
-    if (ports.isEmpty()) {
-      ports = own;
-    }
+  UplinkOptions orPorts(List<String> own) {
+    UplinkOptions next = new UplinkOptions();
+    next.nat = nat;
+    next.ports = ports.isEmpty() ? own : ports;
+    next.hostPorts = hostPorts;
+    next.tap = tap;
+    return next;
   }
 
   private List<Publication> publications() {

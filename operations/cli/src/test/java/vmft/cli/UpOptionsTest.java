@@ -32,7 +32,8 @@ class UpOptionsTest {
     Main.configured(new CommandLine(options)).parseArgs(guest.toString());
 
     UpOptions.Order order =
-        options.upOptions.order(options.machine, Services.NONE, false, given -> false);
+        options.upOptions.order(
+            options.machine, Services.NONE, UpOptions.Known.NOTHING, false, given -> false);
 
     Blueprint machine = order.request().guest().orElseThrow();
     assertThat(machine.volume()).contains(VolumeSetting.parse("/:8M"));

@@ -151,8 +151,7 @@ class GatewayTest {
 
     network.onHosts(() -> {
       b.publish(List.of(taken, Publication.parse("84:" + PORT)));
-      new Socket("127.0.0.1", 84).close();
-      return null;
+      return new Socket("127.0.0.1", 84);
     });
 
     assertThat(b.closed()).containsExactly(taken);
