@@ -4,12 +4,13 @@
 //
 // Usage: merge check|apply plain|upper OLD NEW OWN
 //   check     changes nothing. It also prints each file that would be deleted from a plain folder, after a -
-//   OLD, NEW  the folders that the last release and the new one have brought
+//   OLD, NEW  the folders that the last release and the new one have brought. Their tables FOLDER.vmft-sums, which
+//             vmft.service.image.FileSums writes, save a look at what is the same in both
 //   OWN       plain: a whole folder. upper: the upper layer of an overlay on OLD, which is not mounted
 
 #include "files.h"
 
-enum { PATH_BYTES = 4096 };
+enum { PATH_BYTES = 4096, MAX_SUMS = 1 << 20 };
 
 // One name in all three folders.
 struct versions {
@@ -18,6 +19,41 @@ struct versions {
 
 static bool applies, has_failed;
 static char path[PATH_BYTES];
+
+static struct sums {
+  long count;
+  struct sum {
+    int64_t path, content;
+  } sorted[MAX_SUMS];
+} old_sums, new_sums;
+
+// A folder without a table has no sums.
+static void read_sums(struct sums *sums, const char *folder) {
+  char name[PATH_BYTES];
+  FORMAT(name, "%s.vmft-sums", folder);
+  int file = open_path(name, O_RDONLY);
+  long bytes = call(SYS_read, file, (long)sums->sorted, sizeof sums->sorted);
+  sums->count = bytes < 0 ? 0 : bytes / sizeof(struct sum);
+  close_if_open(&file);
+}
+
+static const struct sum *find_sum(const struct sums *sums, int64_t hash) {
+  for (long low = 0, high = sums->count; low < high;) {
+    const struct sum *middle = &sums->sorted[(low + high) / 2];
+    if (middle->path == hash) return middle;
+    if (middle->path < hash) low = middle - sums->sorted + 1;
+    else high = middle - sums->sorted;
+  }
+  return NULL;
+}
+
+// Whether both releases have the same at the path and below it.
+static bool is_unchanged(void) {
+  uint64_t hash = 0xcbf29ce484222325; // FNV-1a
+  for (const char *at = path; *at; at++) hash = (hash ^ (unsigned char)*at) * 0x100000001b3;
+  const struct sum *old = find_sum(&old_sums, hash), *new = find_sum(&new_sums, hash);
+  return old && new && old->content == new->content;
+}
 
 static void tell(const char *mark) {
   call(SYS_write, 1, (long)mark, length_of(mark));
@@ -82,26 +118,26 @@ static void merge_plain(struct versions *is) {
   if (is->new.kind == FOLDER && (is->own.kind == FOLDER || is->old.kind == FOLDER)) descend(is, false);
 }
 
-static void merge_name(int old, int new, int own, const char *name, bool is_upper) {
+static void merge_entry(struct versions is, bool is_upper) {
+  if (is.old.kind == UNREADABLE || is.new.kind == UNREADABLE || is.own.kind == UNREADABLE) has_failed = true;
+  else if (!is_upper) merge_plain(&is);
+  else if (is.old.kind != MISSING || is.new.kind != MISSING) merge_upper(&is);
+}
+
+static void merge_name(int old, int new, int own, const char *name, bool is_upper, bool only_if_gone) {
   size_t length = length_of(path);
-  struct versions is = {look_at(old, name), look_at(new, name), look_at(own, name)};
-  if (length + format(path + length, PATH_BYTES - length, "/%s", name) + 1 == PATH_BYTES || is.old.kind == UNREADABLE ||
-      is.new.kind == UNREADABLE || is.own.kind == UNREADABLE) {
+  if (length + format(path + length, PATH_BYTES - length, "/%s", name) + 1 == PATH_BYTES) {
     has_failed = true;
-  } else if (is_upper) {
-    if (is.old.kind != MISSING || is.new.kind != MISSING) merge_upper(&is);
-  } else {
-    merge_plain(&is);
+  } else if (!is_unchanged() && (!only_if_gone || look_at(new, name).kind == MISSING)) {
+    merge_entry((struct versions){look_at(old, name), look_at(new, name), look_at(own, name)}, is_upper);
   }
   path[length] = 0;
 }
 
 static void merge_folders(int old, int new, int own, bool is_upper) {
   struct listing first = {.folder = is_upper ? own : new}, second = {.folder = is_upper ? NO_FOLDER : old};
-  for (const char *name; !has_failed && (name = next_name(&first));) merge_name(old, new, own, name, is_upper);
-  for (const char *name; !has_failed && (name = next_name(&second));) {
-    if (look_at(new, name).kind == MISSING) merge_name(old, new, own, name, is_upper);
-  }
+  for (const char *name; !has_failed && (name = next_name(&first));) merge_name(old, new, own, name, is_upper, false);
+  for (const char *name; !has_failed && (name = next_name(&second));) merge_name(old, new, own, name, is_upper, true);
   has_failed |= first.end < 0 || second.end < 0;
 }
 
@@ -111,6 +147,8 @@ int main(int argc, char **argv) {
   for (int i = 0; i < 3 && !has_failed; i++) has_failed = (folders[i] = open_path(argv[3 + i], O_DIRECTORY)) < 0;
   if (!has_failed) {
     applies = equal(argv[1], "apply");
+    read_sums(&old_sums, argv[3]);
+    read_sums(&new_sums, argv[4]);
     merge_folders(folders[0], folders[1], folders[2], equal(argv[2], "upper"));
     APPLY(change(SYS_syncfs, folders[2], 0, 0, 0, 0) == 0);
   }

@@ -42,7 +42,7 @@ public final class ContainerDisk {
           .formatted(MAX_ENTRIES, MAX_NAME_BYTES >> 20);
 
   /** Part of the key, so that a release that packs differently packs again. */
-  private static final int FORMAT = 5;
+  private static final int FORMAT = 6;
 
   // The layout of squashfs.
   private static final int SUPERBLOCK_BYTES = 96;

@@ -32,6 +32,8 @@ import vmft.service.Progress;
 public final class CopiedFiles implements Part {
   private static final String CONTENT = "content";
 
+  private static final DiskFolder.Attributes OWN_FILE = new DiskFolder.Attributes(0400, 0, 0, 0);
+
   private final List<Entry> entries = new ArrayList<>();
   private final boolean keepsOwners;
   private final Progress progress;
@@ -98,7 +100,7 @@ public final class CopiedFiles implements Part {
             path,
             is,
             attributes,
-            "%s %s %d %s".formatted(attributes, is.fileKey(), is.size(), unix.get("ctime"))));
+            attributes + " " + is.fileKey() + " " + is.size() + " " + unix.get("ctime")));
     if (is.isDirectory()) {
       try (Stream<Path> inside = Files.list(path)) {
         for (Path file : inside.sorted().toList()) {
@@ -128,15 +130,7 @@ public final class CopiedFiles implements Part {
     OutputStream out = new DigestOutputStream(OutputStream.nullOutputStream(), digest);
     for (Entry entry : entries) {
       try {
-        DiskFolder.Attributes is = entry.attributes;
-        Object detail =
-            entry.is.isSymbolicLink()
-                ? Files.readSymbolicLink(entry.path)
-                : entry.is.isRegularFile() ? entry.is.size() : "";
-        digest.update(
-            "%s\0%o %d %d %s\0"
-                .formatted(entry.name, is.mode(), is.user(), is.group(), detail)
-                .getBytes(UTF_8));
+        digest.update(header(entry));
         if (entry.is.isRegularFile()) {
           copy(entry, out);
         }
@@ -145,6 +139,17 @@ public final class CopiedFiles implements Part {
       }
     }
     return HexFormat.of().formatHex(digest.digest());
+  }
+
+  /** What a digest has of an entry, besides a file's content. */
+  private static byte[] header(Entry entry) throws IOException {
+    DiskFolder.Attributes is = entry.attributes;
+    Object detail =
+        entry.is.isSymbolicLink()
+            ? Files.readSymbolicLink(entry.path)
+            : entry.is.isRegularFile() ? entry.is.size() : "";
+    String rights = Integer.toOctalString(is.mode()) + " " + is.user() + " " + is.group();
+    return (entry.name + "\0" + rights + " " + detail + "\0").getBytes(UTF_8);
   }
 
   @Override
@@ -157,8 +162,11 @@ public final class CopiedFiles implements Part {
     if (entries.isEmpty()) {
       folder.addFolder(CONTENT, DiskFolder.PLAIN_FOLDER);
     }
+    FileSums sums = new FileSums();
+    MessageDigest digest = Sha256.create();
     for (Entry entry : entries) {
       try {
+        digest.update(header(entry));
         if (entry.is.isDirectory()) {
           folder.addFolder(entry.name, entry.attributes);
         } else if (entry.is.isSymbolicLink()) {
@@ -170,12 +178,22 @@ public final class CopiedFiles implements Part {
               entry.attributes,
               Optional.empty(),
               entry.is.size(),
-              out -> copy(entry, out));
+              out -> copy(entry, new DigestOutputStream(out, digest)));
           read.accept(entry.is.size());
         }
+        sums.add(entry.name.substring(CONTENT.length()), digest.digest());
       } catch (IOException e) {
         throw new IOException("cannot copy %s: %s".formatted(entry.path, FileProblem.of(e)), e);
       }
+    }
+    byte[] table = sums.table();
+    if (table.length > 0) {
+      folder.addFile(
+          CONTENT + FileSums.SUFFIX,
+          OWN_FILE,
+          Optional.empty(),
+          table.length,
+          out -> out.write(table));
     }
     folder.finish();
   }

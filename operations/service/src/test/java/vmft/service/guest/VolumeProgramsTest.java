@@ -3,8 +3,10 @@ package vmft.service.guest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -12,6 +14,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import vmft.core.Sha256;
+import vmft.service.image.FileSums;
 
 /** Runs the runtime's programs that change the volume on this host, and lets each step fail. */
 @Tag("slow")
@@ -107,6 +111,30 @@ final class VolumeProgramsTest {
                 merge check upper; merge apply upper; show
                 """))
         .isEqualTo("/both\n/both\n./both:mine ./edited:mine ./order:mine ./same:1\n");
+  }
+
+  @Test
+  void sumsSaveALookAtWhatIsTheSameInBothReleases() throws Exception {
+    assertThat(shell(THREE_VERSIONS + "put old/tree/same=1 new/tree/same=1 own/tree/same=1"))
+        .isEmpty();
+    writeSums("old");
+    writeSums("new");
+
+    assertThat(shell("put new/same=unseen new/tree/same=unseen; merge apply plain; show"))
+        .isEqualTo("/both\n" + MERGED.replace("\n", " ./tree/same:1\n"));
+  }
+
+  private void writeSums(String release) throws Exception {
+    Path root = folder.resolve(release);
+    FileSums sums = new FileSums();
+    try (Stream<Path> files = Files.walk(root)) {
+      for (Path file : files.skip(1).toList()) {
+        String path = "/" + root.relativize(file);
+        String content = Files.isDirectory(file) ? "" : Files.readString(file);
+        sums.add(path, Sha256.create().digest((path + content).getBytes(UTF_8)));
+      }
+    }
+    Files.write(folder.resolve(release + FileSums.SUFFIX), sums.table());
   }
 
   @Test

@@ -276,7 +276,10 @@ final class ContainerDiskTest {
 
     assertThat(new CopiedFiles(source, false, line -> {}).key()).isEqualTo(copy.key());
     assertThat(list(write(disk)))
-        .endsWith("-rwxr-x--- 0/0 0/content/run", "lrwxrwxrwx 0/0 0/content/up -> ..");
+        .endsWith(
+            "-rwxr-x--- 0/0 0/content/run",
+            "lrwxrwxrwx 0/0 0/content/up -> ..",
+            "-r-------- 0/0 0/content.vmft-sums");
     Files.writeString(script, "longer");
     assertThat(new CopiedFiles(source, false, line -> {}).key()).isNotEqualTo(copy.key());
     assertThatThrownBy(() -> write(disk)).hasMessageContaining("it has just changed");
