@@ -15,12 +15,12 @@ import vmft.demo.scenario.Scenario;
 import vmft.demo.scenario.Screen;
 import vmft.tas.raft.ArbiterGroup;
 import vmft.tas.raft.ArbiterServer;
+import vmft.testing.Wait;
 import vmft.tls.TlsSettings;
 
 /** A cluster whose services serve many pairs, one after the other. */
 public final class TestCluster implements AutoCloseable {
-  /** Tests share the computer with other work, which must not cause a takeover. */
-  private static final List<String> PATIENT = List.of("--silence-limit", "2000");
+  private static final List<String> PATIENT = List.of(Wait.SILENCE_OPTION);
 
   private final Cluster cluster;
   private final List<ArbiterServer> arbiter = new ArrayList<>();

@@ -10,6 +10,9 @@ public final class Wait {
   /** Long enough for Linux to boot on a busy computer. */
   public static final Duration LIMIT = Duration.ofMinutes(4);
 
+  /** For the replicas of tests. They share the computer, which must not cause a takeover. */
+  public static final String SILENCE_OPTION = "--silence-limit=5000";
+
   private static final long SHORTEST_PAUSE_NANOS = 50_000;
   private static final long LONGEST_PAUSE_NANOS = 50_000_000;
 

@@ -64,7 +64,7 @@ final class Computer implements AutoCloseable {
   static void startHosts(List<Computer> hosts) throws IOException, InterruptedException {
     List<Command> services = new ArrayList<>();
     for (Computer host : hosts) {
-      services.add(host.start("host --json --silence-limit 5000 --no-standby"));
+      services.add(host.start("host --json --no-standby " + Wait.SILENCE_OPTION));
     }
     for (Command service : services) {
       service.awaitOutput("\"READY\"");
