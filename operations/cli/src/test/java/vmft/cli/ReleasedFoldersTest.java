@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 import vmft.core.FreePorts;
 import vmft.json.Json;
+import vmft.testing.Wait;
 
 /** A release writes the folders of a computer or of three hosts, and this one continues there. */
 @Tag("end-to-end")
@@ -74,7 +75,9 @@ class ReleasedFoldersTest {
     // Commands find the replicas of all processes of this user by the name of their machine.
     String name = "notes" + ProcessHandle.current().pid();
     String service = name + " --package busybox --memory 192";
-    String script = "echo $0 >>/data/notes; echo notes: $(cat /data/notes); exec sleep 1000";
+    // An old guest starts its service again before it takes the next release.
+    String script =
+        "case $(cat /data/notes) in *$0*) ;; *) echo $0 >>/data/notes ;; esac; echo notes: $(cat /data/notes); exec sleep 1000";
     Computer computer = new Computer(folder);
     computers.add(computer);
 
@@ -279,9 +282,8 @@ class ReleasedFoldersTest {
     }
   }
 
-  /** A long silence limit, because a takeover on a busy computer would move the machines. */
   private Computer.Command startHost(Computer host) throws IOException {
-    services.put(host, host.start("host --json --silence-limit 5000" + hostOptions));
+    services.put(host, host.start("host --json " + Wait.SILENCE_OPTION + hostOptions));
     return services.get(host);
   }
 

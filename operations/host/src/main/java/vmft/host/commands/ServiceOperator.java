@@ -301,7 +301,10 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
       throws IOException, InterruptedException {
     MachineRecord machine = registry.readMachine(name);
     if (machine.isOff() || givesUpRun) {
-      progress.accept("%s boots without its services, to read its releases.".formatted(name));
+      boolean holdsBack = machine.blueprint().flatMap(BootWish::of).isPresent();
+      progress.accept(
+          "%s boots %s its services, to read its releases."
+              .formatted(name, holdsBack ? "without" : "with"));
       String wish = BootWish.held(MachineFolder.newId()).word();
       var _ = up(settings.with(Setting.WISH, wish).booting(Set.of()), Operator.Sources.NONE);
     } else if (machine.state() == MachineState.SAVED) {
