@@ -10,7 +10,7 @@ public final class Wait {
   /** Long enough for Linux to boot on a busy computer. */
   public static final Duration LIMIT = Duration.ofMinutes(4);
 
-  /** For the replicas of tests. They share the computer, which must not cause a takeover. */
+  /** The silence limit of replicas in tests. It is long, because they share the processors. */
   public static final String SILENCE_OPTION = "--silence-limit=5000";
 
   private static final long SHORTEST_PAUSE_NANOS = 50_000;

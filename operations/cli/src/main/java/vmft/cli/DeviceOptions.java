@@ -103,9 +103,7 @@ final class DeviceOptions {
     return disk == null && image != null ? withDisk(image + CHANGES_FILE) : this;
   }
 
-  /**
-   * @param argument as {@code --disk} takes it
-   */
+  /** Returns these devices with another value of {@code --disk}. */
   DeviceOptions withDisk(String argument) {
     DeviceOptions next = new DeviceOptions();
     next.tls = tls;

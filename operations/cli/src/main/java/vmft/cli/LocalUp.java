@@ -190,7 +190,7 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
     }
   }
 
-  /** Gives a stopped machine its next release, which takes its guest, as with {@code --detach}. */
+  /** Boots a stopped machine, and gives it its next release, as {@code --detach} does. */
   private void updateAt(
       EmbeddedHosts hosts, LocalMachine machine, LocalReplicas replicas, Foreground foreground)
       throws IOException, InterruptedException {

@@ -43,7 +43,7 @@ import vmft.trace.TraceException;
 
 /**
  * The machine and its guest. Option names follow QEMU's. What a command learns later goes into a
- * copy, so that the parsed options never change.
+ * copy, so that the order of its steps does not matter.
  */
 public final class MachineOptions {
 
@@ -142,7 +142,7 @@ public final class MachineOptions {
   /** See {@link #withUnbuilt}. */
   private Optional<ServiceGuest> unbuilt = Optional.empty();
 
-  /** Leaves out what has been read from the guest's files. */
+  /** Returns a copy without what has been read from the guest's files. */
   private MachineOptions copy() {
     MachineOptions copy = new MachineOptions();
     copy.guest = guest;

@@ -52,7 +52,7 @@ final class PortCheck {
     }
   }
 
-  /** For one computer. Its hosts would keep trying, because on a list another may have the port. */
+  /** Refuses a port that is taken on this computer. Its hosts would only keep trying. */
   static void requireFree(List<Publication> ports) {
     for (Publication port : ports) {
       InetSocketAddress address = new InetSocketAddress(port.host(), port.port());

@@ -76,9 +76,9 @@ final class ServiceUpdate {
   /** Where the machine's hosts run. */
   enum Place {
     LIST,
-    /** In another process of this computer. */
+    /** The hosts are another process of this computer. */
     LOCAL,
-    /** In this process. */
+    /** The hosts are threads of this command. */
     FOREGROUND
   }
 

@@ -26,8 +26,8 @@ final class Datagrams {
   private static final List<Integer> EDGES =
       List.of(1, 17, 18, 19, 512, 1452, 1453, 1472, 1473, 2952, 2953, 4000, LARGEST, 0);
 
-  /** The server answers datagrams in another thread than TCP, which may get its turn later. */
-  private static final int OVERTAKEN_MILLIS = 3_000;
+  /** The last wait for a datagram that TCP has overtaken. Another thread of the server sends it. */
+  private static final int GRACE_MILLIS = 3_000;
 
   private Datagrams() {}
 
@@ -74,7 +74,7 @@ final class Datagrams {
     DatagramPacket packet = new DatagramPacket(new byte[LARGEST + 1], LARGEST + 1);
     if (!arrives(socket, packet, Client.DATAGRAM_TIMEOUT_MILLIS)) {
       client.overtakeDatagrams();
-      if (!arrives(socket, packet, OVERTAKEN_MILLIS)) {
+      if (!arrives(socket, packet, GRACE_MILLIS)) {
         throw new SocketTimeoutException(
             "a datagram of " + wanted.size() + " bytes did not arrive");
       }

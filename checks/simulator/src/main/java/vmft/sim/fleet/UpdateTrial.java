@@ -22,7 +22,7 @@ record UpdateTrial(World world, HostFaults faults, Operators operators) {
 
   private static final String NEW_PORT = "0.0.0.0:9000:80/tcp";
 
-  /** The guest's trial of the release, a takeover, and the live replica's next read. */
+  /** The time in which the ports must follow: a release's trial, a takeover, and one read. */
   private static final long PATIENCE = 120 * SECOND;
 
   /** Begins with healthy hosts. */

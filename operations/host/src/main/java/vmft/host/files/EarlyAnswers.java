@@ -62,7 +62,7 @@ final class EarlyAnswers implements VolumeQuestion.Asker {
     return answer;
   }
 
-  /** From now on, each stored answer is given once, and other questions go to the host. */
+  /** Ends the collection. Each stored answer is then given once, and the host gets the rest. */
   void stopCollecting() {
     collects = false;
   }
