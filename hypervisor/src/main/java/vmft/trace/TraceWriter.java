@@ -46,7 +46,9 @@ public final class TraceWriter implements MarkSink, AutoCloseable {
   private static final long MAX_BLOCK_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long POLL_MILLIS = 100;
   private static final String CONSEQUENCE = "; tracing has stopped, the machine continues";
-  private static final long CLOSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** The longest wait for the end of the file: the same stall that the queue outlasts. */
+  private static final long CLOSE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** Packed entries and the marks made meanwhile, on their way to the file. One may be empty. */
   private record Block(
@@ -249,7 +251,7 @@ public final class TraceWriter implements MarkSink, AutoCloseable {
 
   /**
    * Writes the remaining entries, the index and the end mark. Blocks until the file is durable. If
-   * the disk hangs, reports that after 10 seconds. Further calls do no harm.
+   * the disk hangs, reports that after a minute. Further calls do no harm.
    */
   @Override
   public void close() {
