@@ -8,14 +8,14 @@ vpath %.S $(SHARED)
 
 .PHONY: all install
 .DELETE_ON_ERROR:
-PROGRAMS := $(BUILD)/supervisor $(BUILD)/mail $(BUILD)/lock $(BUILD)/no-i386 $(BUILD)/history $(BUILD)/merge
+PROGRAMS := $(BUILD)/supervisor $(BUILD)/mail $(BUILD)/lock $(BUILD)/no-i386 $(BUILD)/history $(BUILD)/merge $(BUILD)/folders
 all: $(PROGRAMS)
 
 objects = $(patsubst %,$(BUILD)/%.o,$(1))
 
 $(BUILD)/supervisor: $(call objects,plan decide update health describe thrashing conntrack console container job output pressure report syslog)
 $(BUILD)/history: $(call objects,releases files change)
-$(BUILD)/merge: $(call objects,files change)
+$(BUILD)/merge $(BUILD)/folders: $(call objects,files change)
 
 $(PROGRAMS): %: %.o $(call objects,start io memory system text mailbox) $(SHARED)/link.ld
 	$(CC) $(LDFLAGS) $(filter %.o,$^) -lgcc -o $@

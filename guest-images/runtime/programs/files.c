@@ -95,16 +95,29 @@ static bool copy_bytes(const struct entry *entry, const struct entry *source) {
     length = call(SYS_read, from, (long)chunks[0], CHUNK_BYTES);
     if (length > 0 && change(SYS_write, to, (long)chunks[0], length, 0, 0) != length) length = -1;
   }
-  bool is_whole = length == 0 && sync_to_disk(to);
   close_if_open(&from);
   close_if_open(&to);
-  return is_whole;
+  return length == 0;
 }
 
 static bool make_like(const struct entry *entry, const struct entry *source) {
   if (source->kind == FOLDER) return change(SYS_mkdirat, entry->folder, (long)entry->name, 0700, 0, 0) == 0;
   if (source->kind == PLAIN) return copy_bytes(entry, source);
   return read_link(source, chunks[0]) >= 0 && change(SYS_symlinkat, (long)chunks[0], entry->folder, (long)entry->name, 0, 0) == 0;
+}
+
+bool make_copy(const struct entry *entry, const struct entry *source, const struct entry *rights) {
+  struct entry made = {.folder = entry->folder, .name = entry->name, .kind = source->kind};
+  long times[] = {source->modified, 0, source->modified, 0};
+  return make_like(&made, source) && take_rights(&made, rights) &&
+         change(SYS_utimensat, made.folder, (long)made.name, (long)times, AT_SYMLINK_NOFOLLOW, 0) == 0;
+}
+
+static bool sync_entry(const struct entry *entry) {
+  int file = open_entry(entry, O_RDONLY);
+  bool is_synced = sync_to_disk(file);
+  close_if_open(&file);
+  return is_synced;
 }
 
 static void delete_unfinished(int folder) {
@@ -115,10 +128,8 @@ static void delete_unfinished(int folder) {
 
 bool put(const struct entry *entry, const struct entry *source, const struct entry *rights) {
   struct entry unfinished = {.folder = entry->folder, .name = UNFINISHED, .kind = source->kind};
-  long times[] = {source->modified, 0, source->modified, 0};
   delete_unfinished(entry->folder);
-  bool is_put = make_like(&unfinished, source) && take_rights(&unfinished, rights) &&
-                change(SYS_utimensat, entry->folder, (long)UNFINISHED, (long)times, AT_SYMLINK_NOFOLLOW, 0) == 0 &&
+  bool is_put = make_copy(&unfinished, source, rights) && (source->kind != PLAIN || sync_entry(&unfinished)) &&
                 (source->kind != FOLDER || entry->kind == MISSING || delete_file(entry)) &&
                 change(SYS_renameat2, entry->folder, (long)UNFINISHED, entry->folder, (long)entry->name, 0) == 0;
   if (!is_put) delete_unfinished(entry->folder);

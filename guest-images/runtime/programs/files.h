@@ -41,6 +41,9 @@ int enter(const struct entry *entry);
 bool have_same_content(const struct entry *one, const struct entry *other);
 bool have_same_rights(const struct entry *one, const struct entry *other);
 
+// Gives a new name a copy of a file or link, or an empty folder. A failure leaves a part of it.
+bool make_copy(const struct entry *entry, const struct entry *source, const struct entry *rights);
+
 // These return false after a failure. Each changes its entry at once or not at all, except for the rights.
 bool take_rights(const struct entry *entry, const struct entry *like);
 // Replaces what is no folder by a copy of a file or link, or by an empty folder.

@@ -1,6 +1,7 @@
 // Keeps the history of releases in a file. The caller holds the lock of the containers.
 //
 // Usage: history FILE OPERATION...    Applies an operation of releases.h, and prints the history.
+//        history FILE choose WISH STAGED-WISH BUILT-DIGEST    Prints the choice of a boot.
 //
 // The file has two slots, which are overwritten in turn. So a change needs no room on a full volume, and a torn one leaves the last
 // history. A slot is the line "1 SEQUENCE CHECKSUM", the text of write_history, and zeros.
@@ -64,6 +65,10 @@ int main(int argc, char **argv) {
     long even = sequence_of(slots[0]), odd = sequence_of(slots[1]);
     sequence = even > odd ? even : odd;
     if (!sequence || !read_history(&history, text_of(slots[sequence % 2]))) return fail("the history of its releases is damaged");
+  }
+  if (argc == 6 && equal(argv[2], "choose")) {
+    const char *choice = choose(&history, argv[3], argv[4], argv[5]);
+    return call(SYS_write, 1, (long)choice, length_of(choice)) < 0;
   }
   write_history(&history, before);
   if (!apply(&history, (const char *const *)argv + 2)) return fail("the history has no such operation");

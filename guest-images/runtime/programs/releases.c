@@ -80,9 +80,18 @@ bool apply(struct history *history, const char *const *words) {
   } else if (!equal(operation, "read")) {
     return false;
   }
-  if (wish && *wish) FORMAT(history->wish, "%s", wish);
+  if (wish && *wish && !equal(wish, "none")) FORMAT(history->wish, "%s", wish);
   prune(history);
   return true;
+}
+
+const char *choose(const struct history *history, const char *wish, const char *staged_wish, const char *built_digest) {
+  int good = last_worked(history, "");
+  bool runs_built = good >= 0 && history->releases[good].number == history->latest && equal(history->releases[good].digest, built_digest);
+  if (equal(wish, history->wish)) return "return";
+  if (after(wish, "built.") || after(wish, "offered.")) return runs_built ? "return" : "built";
+  if (after(wish, "staged.") && equal(wish, staged_wish)) return "staged";
+  return after(wish, "held.") ? "held" : "return";
 }
 
 #define ADD(...) (length += format(text + length, HISTORY_BYTES - length, __VA_ARGS__))

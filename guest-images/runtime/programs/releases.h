@@ -33,6 +33,13 @@ struct history {
 //   keep COUNT                    Keep so many from now on.
 bool apply(struct history *history, const char *const *words);
 
+// Returns what a boot does with the wish among its kernel's arguments; ../wish describes those.
+//   staged  add the release that waits on the volume for the staged wish
+//   built   add the guest's own release, which has the built digest
+//   held    return, and start no service
+//   return  return
+const char *choose(const struct history *history, const char *wish, const char *staged_wish, const char *built_digest);
+
 // Writes the line "LATEST CURRENT ITS-OUTCOME LAST-THAT-WORKED KEPT WISH", with - for no release, and then a line
 // "NUMBER MINUTES OUTCOME DIGEST" for each release. Returns the length.
 size_t write_history(const struct history *history, char text[HISTORY_BYTES]);

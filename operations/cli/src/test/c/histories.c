@@ -1,6 +1,7 @@
 // Applies operations to the history of releases, for ReleaseModelTest.
 //
 // Each line of the input is an operation, or "load" with a history whose lines end with |. It prints the history in that form.
+// For the line "choose WISH STAGED-WISH BUILT-DIGEST", it prints the choice of a boot.
 
 #include <assert.h>
 #include <stdio.h>
@@ -23,6 +24,11 @@ int main(void) {
     } else {
       const char *words[8] = {strtok(line, " ")};
       for (int i = 1; i < 7; i++) words[i] = strtok(NULL, " ");
+      if (equal(words[0], "choose")) {
+        puts(choose(&history, words[1], words[2], words[3]));
+        fflush(stdout);
+        continue;
+      }
       assert(apply(&history, words));
     }
     write_history(&history, text);

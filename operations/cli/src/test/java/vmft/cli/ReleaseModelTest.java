@@ -70,7 +70,8 @@ final class ReleaseModelTest {
         "outcome == WORKED && !equal # outcome != FAILED && !equal",
         "i != last_worked(history, history->releases[good].digest) # true",
         "number == history->latest && number == history->current && # ",
-        "if (wish && *wish) # if (false)"
+        "if (wish && *wish && # if (false &&",
+        "if (equal(wish, history->wish)) # if (false)"
       })
   void plantedBugIsFound(String right, String wrong) {
     assertThatThrownBy(() -> simulate(right, wrong == null ? "" : wrong, 300))
@@ -114,7 +115,7 @@ final class ReleaseModelTest {
     private final long capacity;
     private Map<Long, Version> releases = new HashMap<>();
     private String history;
-    private String stagedFor = "";
+    private String stagedFor = "-";
     private Blueprint machine =
         BootWish.NONE.in(
             new Blueprint("life", List.of(), "", Map.of(Setting.SERVICES, "main=0"), Set.of()));
@@ -266,10 +267,10 @@ final class ReleaseModelTest {
     private void boot(String step) throws IOException {
       steps.add(step);
       String wish = BootWish.of(machine).orElseThrow().word();
-      if (wish.equals(stagedFor) && !wish.equals(word(5))) {
+      if (ask("choose %s %s -".formatted(wish, stagedFor)).equals("staged")) {
         add(releases.get(number(0) + 1), wish);
       } else {
-        record("return");
+        record("return " + wish);
       }
       model.boot();
     }
@@ -289,8 +290,12 @@ final class ReleaseModelTest {
     }
 
     private void record(String operation) throws IOException {
-      core.outputWriter(UTF_8).append(operation).append('\n').flush();
-      history = core.inputReader(UTF_8).readLine();
+      history = ask(operation);
+    }
+
+    private String ask(String line) throws IOException {
+      core.outputWriter(UTF_8).append(line).append('\n').flush();
+      return core.inputReader(UTF_8).readLine();
     }
 
     private String word(int index) {

@@ -5,20 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs {@code guest-images/runtime/changes} on this host, with real overlays and a small volume.
  */
 @Tag("slow")
+@EnabledOnOs(architectures = "amd64")
 final class ChangesScriptTest {
   private static final String PRELUDE =
       """
       . "$0/changes"
       . "$0/container"
       mount -t tmpfs run /run && cd /run && mkdir -p volume image/tmp app/content || exit
-      storage=/run/volume name=main title='the service' layers=/run/image
+      storage=/run/volume programs=$1 name=main title='the service' layers=/run/image
       mount -t tmpfs -o size=1m volume volume
       take_rights() { :; }
       merge_copies() { :; } # see VolumeProgramsTest
@@ -33,11 +37,19 @@ final class ChangesScriptTest {
       old=/run/services/main new=/run/services/main+
       """;
 
+  @TempDir private static Path built;
+
+  @BeforeAll
+  static void compile() throws Exception {
+    VolumeProgramsTest.compile("folders", built);
+  }
+
   private static String shell(String script) throws Exception {
     assumeTrue(System.getProperty("user.name").equals("root"), "mounts need root");
     String runtime = Path.of("../../guest-images/runtime").toAbsolutePath().toString();
     Process shell =
-        new ProcessBuilder("unshare", "--mount", "sh", "-c", PRELUDE + script, runtime)
+        new ProcessBuilder(
+                "unshare", "--mount", "sh", "-c", PRELUDE + script, runtime, built.toString())
             .redirectErrorStream(true)
             .start();
     return new String(shell.getInputStream().readAllBytes(), UTF_8);
@@ -119,19 +131,6 @@ final class ChangesScriptTest {
                 use main+ && prune_changes && cat volume/changes/main/a/files/order\
                 """))
         .isEqualTo("late\n");
-  }
-
-  @Test
-  void searchThatFailsOrIsKilledDeletesNothing() throws Exception {
-    assertThat(
-            shell(
-                """
-                cd volume && mkdir -p a+old/files b+old/files && echo a >a+old/files/order && echo b >b+old/files/order
-                find() { return 1; }; set_aside a+old >/dev/null
-                find() { exit 137; }; set_aside b+old >/dev/null
-                cat ./*+aside.*/files/order\
-                """))
-        .isEqualTo("a\nb\n");
   }
 
   @Test

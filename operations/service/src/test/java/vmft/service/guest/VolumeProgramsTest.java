@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import vmft.core.Sha256;
 import vmft.service.image.FileSums;
@@ -26,6 +28,7 @@ final class VolumeProgramsTest {
       programs=$0
       history() { "$programs/history" file "$@"; }
       merge() { "$programs/merge" "$1" "$2" old new own; }
+      folders() { "$programs/folders" "$PWD" "$1" "$PWD/$2" mounts; }
       put() { for each; do mkdir -p "$(dirname "${each%=*}")" && echo "${each#*=}" >"${each%=*}"; done; }
       show() { (cd own && find . -type f ! -name '.vmft-*' -exec grep -H '' {} + | sort | xargs); }
       mkdir -p old new own
@@ -46,17 +49,20 @@ final class VolumeProgramsTest {
 
   @BeforeAll
   static void compile() throws Exception {
-    for (String name : List.of("history", "merge")) {
-      String line =
-          """
-          from=../../guest-images/runtime/programs
-          cc -Wall -Wextra -Werror -fsanitize=undefined -fsanitize-undefined-trap-on-error -I$from -I$from/../../linux/programs \\
-            -o "$0" src/test/c/faults.c $from/%s.c $from/files.c $from/releases.c $from/system.c $from/text.c
-          """
-              .formatted(name);
-      assertThat(run(new ProcessBuilder("sh", "-c", line, built.resolve(name).toString())))
-          .isEmpty();
+    for (String name : List.of("history", "merge", "folders")) {
+      compile(name, built);
     }
+  }
+
+  static void compile(String name, Path into) throws Exception {
+    String line =
+        """
+        from=../../guest-images/runtime/programs
+        cc -Wall -Wextra -Werror -fsanitize=undefined -fsanitize-undefined-trap-on-error -I$from -I$from/../../linux/programs \\
+          -o "$0" src/test/c/faults.c $from/%s.c $from/files.c $from/releases.c $from/system.c $from/text.c
+        """
+            .formatted(name);
+    assertThat(run(new ProcessBuilder("sh", "-c", line, into.resolve(name).toString()))).isEmpty();
   }
 
   private static String run(ProcessBuilder command) throws Exception {
@@ -164,6 +170,60 @@ final class VolumeProgramsTest {
     }
     assertThat(shell("history read"))
         .isEqualTo("1 0 worked 0 5 wish\n0 7 worked a\n1 8 failed b\n");
+  }
+
+  /** The steps of a start-first update in which both containers have written, and a boot. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "copy copies/app     | app/files/__pycache__/a.pyc=cache app+next/files/order=kept",
+        "accept copies/app   | app/files/a=kept app+next/files/b=kept app+old/files/c=kept",
+        "aside copies/app+old | app/files/a=kept app+old/files/__pycache__/a.pyc=cache",
+        "prune copies/app    | app/files/a=kept older/files/b=kept oldest/work/work/x=cache",
+        "recover copies      | app+old/files/a=kept app+next/files/b=kept"
+      })
+  void noFileOfAServiceGoesWhereverAChangeOfFoldersIsCut(String step, String files)
+      throws Exception {
+    long kept = Pattern.compile("=kept").matcher(files).results().count();
+    for (String dies : List.of("", "!")) {
+      String attempt = "";
+      for (int cut = 1; !attempt.startsWith("code 0") || cut <= 3; cut++) {
+        attempt =
+            shell(
+                """
+                rm -rf copies; mkdir copies; (cd copies && put %s)
+                printf '%d%s' >cut; { folders %s; } >/dev/null 2>&1; echo code $?; rm cut
+                folders recover copies >/dev/null; grep -r kept copies | wc -l; ls copies | grep -Ex 'app([+]old|[+]next)?'
+                """
+                    .formatted(files, cut, dies, step));
+        assertThat(attempt).as("cut %d%s", cut, dies).endsWith("\n" + kept + "\napp\n");
+      }
+    }
+  }
+
+  @Test
+  void folderThatCannotBeSearchedIsNotDeleted() throws Exception {
+    assertThat(
+            shell(
+                """
+                mkdir -p copies/app+old/files/$(printf 'deep/%.0s' $(seq 40))
+                (ulimit -n 20; folders aside copies/app+old >/dev/null); ls copies
+                """))
+        .isEqualTo("app+aside.1\n");
+  }
+
+  @Test
+  void bootTakesEachWishOnceAndOnlyForAnotherRelease() throws Exception {
+    assertThat(
+            shell(
+                """
+                choose() { history choose "$@"; printf ' '; }
+                choose built.1 '' a; history add 7 a built.1 >/dev/null; history works 0 >/dev/null
+                choose built.1 '' b; choose built.2 '' a; choose offered.2 '' b
+                choose staged.3 staged.3 a; choose staged.4 staged.3 a; choose held.5 '' a; choose none staged.3 b
+                """))
+        .isEqualTo("built return return built staged return held return ");
   }
 
   @Test
