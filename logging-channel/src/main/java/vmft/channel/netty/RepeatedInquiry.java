@@ -112,6 +112,15 @@ public final class RepeatedInquiry implements LogChannel.Listener {
     return ask(peer, new Ask(subject, patience, silence, maxBytes, opener, true));
   }
 
+  /** Closes the kept connections. Java's exit would wait 0.3 s for their threads. */
+  public static void closeUnused() {
+    UNUSED.forEach((peer, pause) -> {
+      if (UNUSED.remove(peer, pause)) {
+        pause.connection.client.close();
+      }
+    });
+  }
+
   private static byte[] ask(Peer peer, Ask ask) throws IOException {
     Pause kept = UNUSED.remove(peer);
     try {

@@ -20,6 +20,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 import vmft.channel.HostAndPort;
+import vmft.channel.netty.RepeatedInquiry;
 import vmft.core.Program;
 import vmft.core.TypedText;
 import vmft.core.Version;
@@ -121,7 +122,9 @@ public final class Main implements Callable<Integer> {
     WindowRules.ownProcess();
     CommandLine command = commandLineFor(args);
     try {
-      System.exit(command.execute(args));
+      int code = command.execute(args);
+      RepeatedInquiry.closeUnused();
+      System.exit(code);
     } catch (OutOfMemoryError e) { // picocli handles only exceptions
       System.exit(new Errors().handleExecutionException(new ExecutionException(e), command, null));
     }
