@@ -99,6 +99,10 @@ says 'variable PASSWORD' vmft rollback shop --service db
 says 'RELEASE +TIME +OUTCOME +CHANGES 6 .* 8 .*db: variable PASSWORD 9\* .*worked +as release 7' vmft releases shop
 if grep -E 'hush|changed' said; then exit 1; fi
 
+# A release that is withdrawn after a boot takes its ports along.
+PORT=$other_port RELEASE=broken refuses 'release 9 runs again' up --memory 320
+[[ $(get release) == 3 ]]
+
 # A restore brings code and data of one moment.
 vmft stop shop
 cp --sparse=always backup.img "$XDG_DATA_HOME/vmft/local/machine-shop/volume.img"

@@ -60,7 +60,7 @@ final class ServiceUpdate {
     record Postponed() implements Result {}
 
     /** The release waits on the volume for a boot with this wish. */
-    record Staged(BootWish wish, long number, Looks looks) implements Result {}
+    record Staged(BootWish wish, long number, Looks looks, Looks before) implements Result {}
 
     /** Nothing, after --dry-run. */
     record Shown() implements Result {}
@@ -386,7 +386,12 @@ final class ServiceUpdate {
           }
           services.stage(next, looks, wish);
         });
-        return new Result.Staged(wish, services.nextNumber(), looks);
+        Blueprint present = services.blueprint();
+        Looks before =
+            new Looks(
+                looks.ports().flatMap(_ -> present.get(Setting.PUBLISH)),
+                present.get(Setting.SERVICES));
+        return new Result.Staged(wish, services.nextNumber(), looks, before);
       }
     }
   }

@@ -205,7 +205,8 @@ record UpArguments(
               new Outcome(registry, name(), progress).protection();
           case ServiceUpdate.Result.Staged staged -> {
             String line = new Outcome(registry, name(), progress).protection();
-            new UpdateWatch(registry, name(), progress).finish(staged.number(), staged.looks());
+            new UpdateWatch(registry, name(), progress)
+                .finishBoot(staged.number(), staged.looks(), staged.before());
             yield line;
           }
           default -> UpCommand.awaitProtection(registry, name(), isReplaced, progress);

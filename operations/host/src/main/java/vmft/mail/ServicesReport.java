@@ -125,6 +125,11 @@ public record ServicesReport(
       return number == release && updating == null && failure == null;
     }
 
+    /** Whether the update has failed, and the last release that has worked runs instead. */
+    public boolean wasWithdrawn() {
+      return failure != null && failure.endsWith(" runs again"); // see write_plan in the runtime
+    }
+
     /** Describes the last update, or returns empty before the first. */
     public Optional<String> sentence() {
       if (number == 0) {

@@ -63,6 +63,20 @@ public record UpdateWatch(Registry registry, String name, Consumer<String> progr
     }
   }
 
+  /**
+   * The same after a boot, for which the hosts have described the release already.
+   *
+   * @param before the description that a withdrawal brings back
+   */
+  public void finishBoot(long number, RunningServices.Looks looks, RunningServices.Looks before)
+      throws IOException, InterruptedException {
+    ServicesReport.Version version = awaitEnd(number).version();
+    if (version.number() == number && version.wasWithdrawn()) {
+      describe(before);
+    }
+    finish(number, looks);
+  }
+
   private void showWarnings(ServicesReport report) {
     report.warnings().forEach(it -> progress.accept("WARNING: %s: %s".formatted(name, it)));
   }
@@ -77,7 +91,7 @@ public record UpdateWatch(Registry registry, String name, Consumer<String> progr
               .formatted(
                   name,
                   failure,
-                  failure.endsWith(" runs again")
+                  report.version().wasWithdrawn()
                       ? ""
                       : Program.named(
                               ". To return to the last release that has worked: ./vmft rollback ")
