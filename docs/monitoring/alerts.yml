@@ -44,6 +44,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The volume of {{ $labels.machine }} fills up; repeat ./vmft up with a larger --volume"
+      - alert: VmftNotArchived
+        expr: max by (machine) (vmft_archive_alarm) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.machine }} has failed or is old; ./vmft status says why"
       - alert: VmftRepairs
         expr: max by (host) (increase(vmft_repairs_total[1h])) > 0
         labels: {severity: warning}

@@ -30,7 +30,7 @@ run_java() {
   case ${1-} in
     # A test-and-set replica is idle until clients wait for its answer. Compile its code quickly and after a few calls.
     tas) VMFT_JAVA_OPTS+=" -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=0.1" ;;
-    status | ps | start | restart | releases | rollback | stop | remove | failover | unprotect | reprotect | logs | console | certs | --version | -V) own="-XX:TieredStopAtLevel=1 -Xmn32m" ;;
+    status | ps | start | restart | releases | rollback | archives | stop | remove | failover | unprotect | reprotect | logs | console | certs | --version | -V) own="-XX:TieredStopAtLevel=1 -Xmn32m" ;;
     host) own=$HOST_OPTIONS ;;
     protect) own=$LATE_C2 ;;
     up) [[ " $* " != *" --detach "* || " $* " == *" -- "*"--detach "* ]] || own="$LATE_C2 -Xmn32m" ;;

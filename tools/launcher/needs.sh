@@ -25,6 +25,7 @@ why() {
     e2fsprogs) echo "e2fsprogs: creates and checks ext4 file systems" ;;
     sqfstar) echo "squashfs-tools 4.5 or later: packs the images of services into a disk" ;;
     skopeo) echo "skopeo: fetches container images" ;;
+    restic) echo "restic: stores archives" ;;
     umoci) echo "umoci: builds the container images of demos and tests" ;;
     docker-registry) echo "Docker's registry: serves container images to tests" ;;
     nbdinfo) echo "libnbd tools: read and copy served disks" ;;
@@ -94,7 +95,7 @@ packages_of() {
     etcdctl) echo etcd-client ;;
     pika | pymongo) echo "python3-$1" ;;
     musl-gcc) echo musl-tools ;;
-    buildah | curl | mmdebstrap | npm | skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
+    buildah | curl | mmdebstrap | npm | restic | skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
     dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | postgresql | shellcheck | asciidoctor | zip) echo "$1" ;;
   esac
 }
@@ -156,6 +157,7 @@ extra_needs() {
   service_needs "$@"
   case "$* " in
     *" --help "* | *" -h "*) ;;
+    "archives "* | "restore "* | "up "*" --archive"[\ =]*) echo restic ;;
     "soak power "*--postgres* | "soak backups "*) echo postgresql ;;
     "soak connections "*) echo ssh python3 sqfstar skopeo umoci ;;
     "soak applications "*) echo e2fsprogs sqfstar postgresql amqp-consume mosquitto_sub ;;

@@ -34,6 +34,7 @@ services:
     environment: [PASSWORD=hush]
     command: busybox httpd -f ${DB_OPTIONS-}
     volumes: [./tls:/tls:ro]
+    x-pre_archive: [{command: busybox cp /data/orders /data/dump}]
   migrate:
     image: ./images:box
     command: [busybox, sh, -c, 'echo schema $RELEASE; [ $RELEASE != broken ]']
@@ -70,7 +71,8 @@ echo old >www/gone
 # Data does not stay behind.
 sed 's/^  db:/  postgres:/' compose.yaml >renamed.yaml
 refuses 'would start empty.*ln -s' vmft up shop --file renamed.yaml --detach
-vmft disk copy shop backup.img
+RESTIC_PASSWORD=hush vmft up shop --archive archives --detach
+says 'ARCHIVE +TIME +RELEASE .* 3 $' vmft archives shop --now
 
 # The hosts move a port although the command dies, and a rollback says what it takes back.
 echo renewed >tls/cert
@@ -103,11 +105,11 @@ if grep -E 'hush|changed' said; then exit 1; fi
 PORT=$other_port RELEASE=broken refuses 'release 9 runs again' up --memory 320
 [[ $(get release) == 3 ]]
 
-# A restore brings code and data of one moment.
-vmft stop shop
-cp --sparse=always backup.img "$XDG_DATA_HOME/vmft/local/machine-shop/volume.img"
-vmft start shop
-[[ $(get release) == 2 ]]
+# A restore brings code and data of one moment, and destroys nothing.
+in_service db 'busybox rm /data/dump'
+says 'set aside, in .*/before-' vmft restore shop
+[[ "$(get release) $(in_service db 'busybox cat /data/dump')" == '2 teapot' ]]
+test -s "$XDG_DATA_HOME"/vmft/local/machine-shop/before-*/volume.img
 
 # Without --detach, too, a command changes only what it names, and keeps the history.
 vmft stop shop

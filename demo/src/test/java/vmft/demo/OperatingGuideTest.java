@@ -65,6 +65,13 @@ class OperatingGuideTest {
 
   @Test
   @Tag("campaign")
+  void archivesHaveEveryConfirmedWriteWhileHostsDie() throws Exception {
+    guide.buildImage("linux", "--package", "postgresql");
+    guide.followOnHosts("archives.md");
+  }
+
+  @Test
+  @Tag("campaign")
   void machineSettlesAwayFromAFlappingHost() throws Exception {
     guide.followOnHosts("flapping.md");
   }

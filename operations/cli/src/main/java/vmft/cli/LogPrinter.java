@@ -27,7 +27,8 @@ final class LogPrinter extends OutputStream {
    * @param service empty for all lines
    * @param tail number of the last lines of the past
    */
-  record Selection(Optional<String> service, Instant since, int tail, boolean timestamps) {}
+  record Selection(
+      Optional<String> service, Instant since, Instant until, int tail, boolean timestamps) {}
 
   private enum Verdict {
     UNDECIDED,
@@ -45,6 +46,9 @@ final class LogPrinter extends OutputStream {
   private Verdict verdict = Verdict.UNDECIDED;
   private boolean isInPast = true;
 
+  /** The number of carriage returns that may turn out to end a line. */
+  private int returns;
+
   /** The time of the bytes that are written; empty for the present. */
   private Optional<Instant> time = Optional.empty();
 
@@ -59,8 +63,21 @@ final class LogPrinter extends OutputStream {
     time = ofNextBytes;
   }
 
+  /** Drops the carriage returns before each line feed, which the guest's terminal adds. */
   @Override
   public void write(int value) {
+    if (value == '\r') {
+      returns++;
+      return;
+    }
+    for (; returns > 0 && value != '\n'; returns--) {
+      take('\r');
+    }
+    returns = 0;
+    take(value);
+  }
+
+  private void take(int value) {
     if (verdict == Verdict.UNDECIDED && line.size() == 0) {
       lineTime = time.orElseGet(Instant::now);
     }
@@ -92,7 +109,8 @@ final class LogPrinter extends OutputStream {
             .service
             .map(it -> head.startsWith(it + " | ") || head.startsWith("vmft: service " + it + " "))
             .orElse(true);
-    verdict = isOfService && !lineTime.isBefore(selection.since) ? Verdict.SHOWN : Verdict.HIDDEN;
+    boolean isInTime = !lineTime.isBefore(selection.since) && lineTime.isBefore(selection.until);
+    verdict = isOfService && isInTime ? Verdict.SHOWN : Verdict.HIDDEN;
     line.reset();
     if (verdict == Verdict.SHOWN) {
       line.writeBytes(

@@ -1,13 +1,11 @@
 package vmft.cli;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Instant;
-import java.time.ZoneId;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -22,6 +20,7 @@ import vmft.core.VmftException;
 import vmft.find.FoundMachine;
 import vmft.find.KeptLogs;
 import vmft.host.files.ConsoleLog.Piece;
+import vmft.host.files.ConsoleRooms;
 import vmft.host.records.Blueprint;
 import vmft.mail.ServicesReport;
 
@@ -31,10 +30,13 @@ import vmft.mail.ServicesReport;
     description = {
       "Print the console output of a machine, also while it is off.",
       "",
-      "The host of each replica keeps the last 4 to 8 MB. A machine without hosts has only the last 256 KiB, while it runs."
+      "The host of each replica keeps the last 4 to 8 MB of each service, or what its 'logging' says. A machine without hosts has only the last 256 KiB, while it runs."
     })
 final class LogsCommand extends Subcommand {
   private static final int PATIENCE_SECONDS = 30;
+
+  /** The last output that a live replica surely has in its memory. */
+  private static final int RECENT_BYTES = 128 << 10;
 
   @Parameters(paramLabel = "NAME", description = "Name of the machine, or its beginning.")
   private String name;
@@ -62,6 +64,12 @@ final class LogsCommand extends Subcommand {
   private String since;
 
   @Option(
+      names = "--until",
+      paramLabel = "TIME",
+      description = "Print only lines before this time.")
+  private String until;
+
+  @Option(
       names = {"--tail", "-n"},
       paramLabel = "N",
       description = "Print only the last N lines (default: all).")
@@ -80,7 +88,10 @@ final class LogsCommand extends Subcommand {
 
   @Override
   public Integer call() throws InterruptedException {
-    Instant start = since == null ? Instant.MIN : start();
+    Instant start = since == null ? Instant.MIN : PastTime.ofOption("--since", since);
+    if (until != null && follow) {
+      throw VmftException.badInput("choose one of --until and --follow");
+    }
     int lines = lines();
     if (name.contains(":")) {
       requireNoTimes();
@@ -93,7 +104,7 @@ final class LogsCommand extends Subcommand {
     FoundMachine machine = tls.machines(this::note).find(name);
     KeptLogs kept;
     try {
-      kept = KeptLogs.of(machine, this::note);
+      kept = KeptLogs.of(machine, (room, newer) -> needsMore(room, newer, start), this::note);
     } catch (IOException e) {
       throw new VmftException(
           Failure.FAILED, "cannot read the logs of %s: %s".formatted(name, e.getMessage()), e);
@@ -132,15 +143,16 @@ final class LogsCommand extends Subcommand {
     ConsoleScreen screen = screen(printer, false);
     long run = 0;
     long end = 0;
-    for (Piece piece : kept.pieces()) {
+    List<Piece> pieces = kept.withoutRecentGaps(presentRun, RECENT_BYTES);
+    Optional<Piece> afterLastGap = KeptLogs.afterLastGap(pieces);
+    for (Piece piece : pieces) {
       if (piece.run() != run || piece.offset() != end) {
         printer.endLine();
       }
       printer.setTime(Optional.of(Instant.ofEpochMilli(piece.millis())));
-      if (piece.run() == run && piece.offset() != end) {
+      if (afterLastGap.equals(Optional.of(piece)) && lines() == Integer.MAX_VALUE) {
         screen.onOutput(
-            "vmft: no host that answers has the next %d bytes\r\n"
-                .formatted(piece.offset() - end)
+            "vmft: some earlier lines are missing: their room was used up, or their host is down\r\n"
                 .getBytes(UTF_8));
       }
       byte[] bytes = new byte[piece.output().remaining()];
@@ -203,27 +215,27 @@ final class LogsCommand extends Subcommand {
               : "choose one of " + String.join(", ", services));
     }
     Optional<String> label = Optional.ofNullable(service).filter(it -> services.size() > 1);
-    return new LogPrinter(stdout, new LogPrinter.Selection(label, start, lines, timestamps));
+    Instant end = until == null ? Instant.MAX : PastTime.ofOption("--until", until);
+    return new LogPrinter(stdout, new LogPrinter.Selection(label, start, end, lines, timestamps));
   }
 
   private void requireNoTimes() {
-    if (timestamps || since != null) {
+    if (timestamps || since != null || until != null) {
       throw VmftException.badInput(
-          "%s was started by hand or by an older release, so its output has no times; leave out --timestamps and --since",
+          "%s was started by hand or by an older release, so its output has no times; leave out --timestamps, --since and --until",
           name);
     }
   }
 
-  private Instant start() {
-    try {
-      return PastTime.parseLikeDocker(since, ZonedDateTime.now(ZoneId.systemDefault()));
-    } catch (IllegalArgumentException | DateTimeParseException e) {
-      throw new VmftException(
-          Failure.BAD_INPUT,
-          "--since: expected a time such as 42m, 14:03 or 2026-12-24T14:03:20Z, found '%s'"
-              .formatted(since),
-          e);
-    }
+  private boolean needsMore(String room, List<Piece> newer, Instant start) {
+    long lines =
+        newer.stream()
+            .mapToLong(it ->
+                ISO_8859_1.decode(it.output().duplicate()).chars().filter(c -> c == '\n').count())
+            .sum();
+    return (service == null || room.equals(service) || room.equals(ConsoleRooms.COMMON))
+        && (until != null || lines <= lines())
+        && newer.stream().noneMatch(it -> Instant.ofEpochMilli(it.millis()).isBefore(start));
   }
 
   private int lines() {

@@ -50,6 +50,8 @@ public final class Main implements Callable<Integer> {
             entry("remove", LifecycleCommand.Remove.class),
             entry("releases", ReleasesCommand.class),
             entry("rollback", RollbackCommand.class),
+            entry("archives", ArchivesCommand.class),
+            entry("restore", RestoreCommand.class),
             entry("recover", LifecycleCommand.Recover.class),
             entry("copies", CopiesCommand.class),
             entry("replica", ReplicaOfHostCommand.class),

@@ -31,6 +31,7 @@ public final class OptionGroups implements IHelpSectionRenderer {
       Disks: --volume --volume-from --disk --disk-reads --boot-entry --card-name
       Protection: --backups --durable --keep --keep-dead --silence-limit --max-silence --digest-every \
       --full-digest-each
+      Archives: --archive --archive-password --archive-every --archive-keep
       Changes to an existing machine: --dry-run --service --replace --discard --update-order --keep-releases \
       --new --discard-memory --discard-disk --no-durable --change-arch
       Console, log and messages: --interactive --console --console-listen --console-device \

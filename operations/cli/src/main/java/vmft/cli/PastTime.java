@@ -9,6 +9,8 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeParseException;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
+import vmft.core.Failure;
+import vmft.core.VmftException;
 import vmft.host.records.TimeSpan;
 import vmft.service.Durations;
 
@@ -40,6 +42,19 @@ final class PastTime implements ITypeConverter<Instant> {
     return text.matches(".*T.*(Z|[+-][\\d:]+)")
         ? OffsetDateTime.parse(text).toInstant()
         : parse(text, now);
+  }
+
+  /** Parses the value of an option in that way, or refuses it. */
+  static Instant ofOption(String option, String text) {
+    try {
+      return parseLikeDocker(text, ZonedDateTime.now(ZoneId.systemDefault()));
+    } catch (IllegalArgumentException | DateTimeParseException e) {
+      throw new VmftException(
+          Failure.BAD_INPUT,
+          "%s: expected a time such as 42m, 14:03 or 2026-12-24T14:03:20Z, found '%s'"
+              .formatted(option, text),
+          e);
+    }
   }
 
   /** A time of day means the last one that has passed. */

@@ -1,6 +1,7 @@
 package vmft.cli;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -39,6 +40,7 @@ import vmft.host.decisions.Identity;
 import vmft.host.decisions.Keepers;
 import vmft.host.files.Neighbours;
 import vmft.host.files.SetAsideCopy;
+import vmft.host.records.Archiving;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostDisk;
@@ -149,6 +151,9 @@ final class StatusCommand extends Subcommand {
       ObjectNode node = Json.MAPPER.valueToTree(replica);
       checkup.flatMap(Checkup::promise).ifPresent(it -> node.put("connections", it.name()));
       checkup.ifPresent(it -> node.set("health", Json.MAPPER.valueToTree(it.health())));
+      checkup
+          .flatMap(it -> it.archiveAlarm(Instant.now().getEpochSecond()))
+          .ifPresent(it -> node.put("archiveAlarm", it));
       nodes.add(node);
     }
   }
@@ -222,6 +227,18 @@ final class StatusCommand extends Subcommand {
     }
   }
 
+  private void print(Archiving archiving) {
+    long last = archiving.run().last();
+    printf(
+        "  it gets an archive every %s in %s; %s%s%n",
+        archiving.plan().every(),
+        archiving.plan().place(),
+        last == 0
+            ? "it has none yet"
+            : "the last is of " + RepositoryCommand.text(Instant.ofEpochSecond(last)),
+        archiving.run().isUnderWay() ? ", and one is under way" : "");
+  }
+
   private void printDeath(FoundMachine machine, GuestDeath death) {
     println(
         "  " + death.sentence().replace(" NAME ", " " + machine.name() + " ") + " Its last lines:");
@@ -255,6 +272,10 @@ final class StatusCommand extends Subcommand {
             hosts.cluster().toString(), it -> RecentFindings.of(neighbours, listed.checkups()))
         .getOrDefault(checkup.machine().name(), List.of())
         .forEach(it -> println("  " + it));
+    checkup.archiving().ifPresent(this::print);
+    checkup
+        .archiveAlarm(Instant.now().getEpochSecond())
+        .ifPresent(it -> println("  WARNING: " + it));
     if (isLocal) {
       println("  " + LocalUp.LIMIT);
     } else if (checkup.holder().isPresent()) {

@@ -199,6 +199,7 @@ record UpArguments(
   String awaitEnd(
       Registry registry, ServiceUpdate.Result update, boolean isReplaced, Consumer<String> progress)
       throws IOException, InterruptedException {
+    upOptions.archives().apply(registry, name(), progress);
     String protection =
         switch (update) {
           case ServiceUpdate.Result.Updated _ ->
@@ -245,6 +246,7 @@ record UpArguments(
         || ServiceOptions.isOne(option)
         || MachineOptions.belongsTo(UpOptions.class, option)
         || MachineOptions.belongsTo(ReleaseOptions.class, option)
+        || option.longestName().startsWith(RepositoryOptions.NAME)
         || DETACHED.contains(option.longestName());
   }
 }

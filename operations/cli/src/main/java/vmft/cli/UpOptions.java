@@ -75,6 +75,7 @@ final class UpOptions {
   @Mixin private HostPortOption hostPorts;
 
   @Mixin private ReleaseOptions release;
+  @Mixin private ArchiveOptions archives;
 
   @Option(
       names = "--address",
@@ -206,6 +207,10 @@ final class UpOptions {
 
   boolean isDry() {
     return isDry;
+  }
+
+  ArchiveOptions archives() {
+    return archives;
   }
 
   ReleaseOptions release() {

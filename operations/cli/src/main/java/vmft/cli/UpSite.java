@@ -1,6 +1,7 @@
 package vmft.cli;
 
 import java.io.IOException;
+import vmft.core.VmftException;
 
 /** Where {@code vmft up} runs a machine: on a list of hosts, or on this computer. */
 sealed interface UpSite permits ListedSite, LocalSite {
@@ -23,6 +24,13 @@ sealed interface UpSite permits ListedSite, LocalSite {
             : typed;
     if (up.service().areGiven()) {
       up.service().check(up.machine().guest());
+    }
+    if (up.upOptions().archives().areGiven()) {
+      if (!up.upOptions().detaches() || up.upOptions().isDry() || isTaken(up)) {
+        throw VmftException.badInput(
+            "the options for archives need a machine with --detach, and no --dry-run");
+      }
+      up.upOptions().archives().prepare(up.notes());
     }
     ServiceUpdate.Done done = update(up);
     if (done.result() instanceof ServiceUpdate.Result.Shown) {

@@ -66,6 +66,18 @@ class BackupTest {
     c.run(0, fromManual(restore + " --discard-disk a,b,c"));
     c.typeLine("db", 1);
     assertVolume(a, image);
+
+    String repository =
+        " --archive %s --archive-password %s"
+            .formatted(
+                folder.resolve("archives"), Files.writeString(folder.resolve("password"), "hush"));
+    c.run(0, "up db --detach" + repository);
+    assertThat(a.run(0, fromManual("archives db --now"))).contains("ARCHIVE");
+    c.typeLine("db", 2);
+    a.run(0, "restore db");
+    c.typeLine("db", 1);
+    assertVolume(c, image);
+    assertThat(c.run(0, "status")).contains("it gets an archive every 6h", "aside");
   }
 
   private static String fromManual(String command) throws IOException {

@@ -30,7 +30,7 @@ class LogPrinterTest {
   @Test
   void tailCountsOnlyTheLinesOfTheService() throws IOException {
     past(
-        new Selection(Optional.of("web"), Instant.MIN, 2, false),
+        new Selection(Optional.of("web"), Instant.MIN, Instant.MAX, 2, false),
         "web | 1\nwe",
         "b | 2 \u00e4\nweb-2 | 3\nvmft: service web is healthy\ndb | web | 4\n");
     assertThat(out.toString(UTF_8)).isEqualTo("web | 2 \u00e4\nvmft: service web is healthy\n");
@@ -38,13 +38,27 @@ class LogPrinterTest {
 
   @Test
   void lineHasTheTimeOfItsFirstByte() throws IOException {
-    past(new Selection(Optional.empty(), Instant.ofEpochSecond(1), 9, true), "ol", "d\nne", "w\n");
+    past(
+        new Selection(Optional.empty(), Instant.ofEpochSecond(1), Instant.MAX, 9, true),
+        "ol",
+        "d\nne",
+        "w\n");
     assertThat(out.toString(UTF_8)).isEqualTo("1970-01-01T00:00:01.000000000Z new\n");
   }
 
   @Test
+  void linesBeforeTheEndHavePlainLineEnds() throws IOException {
+    Selection until =
+        new Selection(Optional.empty(), Instant.MIN, Instant.ofEpochSecond(2), 9, false);
+    past(until, "1%\r2%\r", "\nnext\r\r\n", "late\r\n");
+
+    assertThat(out.toString(UTF_8)).isEqualTo("1%\r2%\nnext\n");
+  }
+
+  @Test
   void promptAppearsAtOnceAfterThePast() throws IOException {
-    LogPrinter printer = past(new Selection(Optional.empty(), Instant.MIN, 0, false), "old\n");
+    LogPrinter printer =
+        past(new Selection(Optional.empty(), Instant.MIN, Instant.MAX, 0, false), "old\n");
     printer.write("one\ntwo\n$ ".getBytes(UTF_8));
     printer.flush();
     assertThat(out.toString(UTF_8)).isEqualTo("one\ntwo\n$ ");

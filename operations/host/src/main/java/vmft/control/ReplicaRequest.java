@@ -29,7 +29,8 @@ import vmft.json.Json;
  *   <li>{@code NAME order FILES KEY REQUEST}, to {@code vmft host} at the port {@code files} of its
  *       record: a list of the machine's files, or one of them. {@code CopyServer} defines the
  *       request, which is JSON.
- *   <li>{@code NAME order LOGS KEY LIFE}, to the same port: the records of {@code ConsoleLog}.
+ *   <li>{@code NAME order LOGS KEY PAGE}, to the same port: see {@code ConsoleRooms#answer}.
+ *   <li>{@code NAME order ARCHIVE KEY -}, to the same port: the host's {@code ArchiveSettings}.
  *   <li>{@code order VOLUME KEY QUESTION}, to a replica with a volume, or after NAME to {@code vmft
  *       host}: checksums, the blocks that differ, raw blocks for a repair, or a step of a scrub.
  *       {@code CopySource} defines the answers.
@@ -83,8 +84,11 @@ public record ReplicaRequest(Kind kind, String argument) {
     STOCK,
     /** Asks {@code vmft host} to list or read the files of a machine that does not run. */
     FILES,
-    /** Asks {@code vmft host} for the log of the console. The argument is the machine's life. */
+    /** Asks {@code vmft host} for the log of the console. The argument names a page. */
     LOGS,
+
+    /** Asks {@code vmft host} for its {@code ArchiveSettings}. The argument is not used. */
+    ARCHIVE,
 
     /** Answer the {@code VolumeQuestion} that the argument has in JSON. */
     VOLUME
@@ -109,6 +113,7 @@ public record ReplicaRequest(Kind kind, String argument) {
           Kind.STOCK,
           Kind.FILES,
           Kind.LOGS,
+          Kind.ARCHIVE,
           Kind.VOLUME,
           Kind.DISMISS);
 

@@ -1,5 +1,7 @@
 package vmft.find;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -9,8 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import vmft.host.files.ConsoleLog;
 import vmft.host.files.ConsoleLog.Piece;
+import vmft.host.files.ConsoleRooms;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.Neighbours;
 import vmft.host.records.Blueprint;
@@ -18,18 +22,34 @@ import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
 
 /**
- * The output of a machine that its hosts have kept; see {@link ConsoleLog}.
+ * The output of a machine that its hosts have kept; see {@link ConsoleRooms}.
  *
  * @param pieces in order, each byte once
  * @param blueprint empty for a machine that was started by hand
  */
 public record KeptLogs(List<Piece> pieces, Optional<Blueprint> blueprint) {
+  /** A room has at most this many pages. */
+  private static final int MAX_PAGES = 64;
+
+  /** Says which older pages of a room are of use. */
+  @FunctionalInterface
+  public interface Depth {
+    boolean needsMore(String room, List<Piece> newer);
+  }
+
+  /** Answers the questions of {@link ConsoleRooms}, for one host. */
+  @FunctionalInterface
+  private interface Source {
+    byte[] ask(String question) throws IOException;
+  }
+
   /**
    * Asks all hosts that are up.
    *
    * @param notes receives a line for each one that does not answer
    */
-  public static KeptLogs of(FoundMachine machine, Consumer<String> notes) throws IOException {
+  public static KeptLogs of(FoundMachine machine, Depth depth, Consumer<String> notes)
+      throws IOException {
     List<MachineFolder> own =
         machine instanceof FoundMachine.Local local
             ? local.folder().replicaFolders()
@@ -43,17 +63,35 @@ public record KeptLogs(List<Piece> pieces, Optional<Blueprint> blueprint) {
     if (blueprint.isPresent()) {
       String life = blueprint.get().life();
       for (MachineFolder folder : own) {
-        all.addAll(ConsoleLog.parse(ByteBuffer.wrap(folder.consoleRecords(life))));
+        all.addAll(read(folder::consoleRecords, life, depth));
       }
       if (machine instanceof FoundMachine.Listed && machine.list().fleet().isPresent()) {
-        all.addAll(ofOtherHosts(machine, life, notes));
+        all.addAll(ofOtherHosts(machine, life, depth, notes));
       }
     }
     return new KeptLogs(merged(all), blueprint);
   }
 
+  /** A host of vmft 1.3 has only the first page of the common room. */
+  private static List<Piece> read(Source host, String life, Depth depth) throws IOException {
+    List<Piece> all = new ArrayList<>();
+    String names = new String(host.ask(life + " " + ConsoleRooms.NAMES), UTF_8);
+    for (String room : names.split("\n", -1)) {
+      List<Piece> found = new ArrayList<>();
+      for (int page = 0; page == 0 || (page < MAX_PAGES && depth.needsMore(room, found)); page++) {
+        String question = ConsoleRooms.question(room, page);
+        byte[] records = host.ask(question.isEmpty() ? life : life + " " + question);
+        if (!found.addAll(ConsoleLog.parse(ByteBuffer.wrap(records)))) {
+          break;
+        }
+      }
+      all.addAll(found);
+    }
+    return all;
+  }
+
   private static List<Piece> ofOtherHosts(
-      FoundMachine machine, String life, Consumer<String> notes) {
+      FoundMachine machine, String life, Depth depth, Consumer<String> notes) {
     Fleet fleet = machine.list().fleet().orElseThrow();
     Neighbours neighbours =
         new Neighbours(machine.list().hosts().orElseThrow(), machine.list().tls(), () -> fleet);
@@ -62,8 +100,8 @@ public record KeptLogs(List<Piece> pieces, Optional<Blueprint> blueprint) {
       boolean serves = host.filesAt().isPresent() && fleet.isUp(host.name());
       try {
         if (serves && !host.name().equals(neighbours.hosts().self())) {
-          byte[] records = neighbours.consoleRecords(host.name(), machine.name(), life);
-          pieces.addAll(ConsoleLog.parse(ByteBuffer.wrap(records)));
+          pieces.addAll(
+              read(it -> neighbours.consoleRecords(host.name(), machine.name(), it), life, depth));
         }
       } catch (IOException e) {
         notes.accept(
@@ -72,6 +110,34 @@ public record KeptLogs(List<Piece> pieces, Optional<Blueprint> blueprint) {
       }
     }
     return pieces;
+  }
+
+  /**
+   * Returns the pieces before the first gap among the last bytes of a run. The rooms are read one
+   * after the other, so a machine that prints meanwhile leaves such gaps.
+   */
+  public List<Piece> withoutRecentGaps(long run, int bytes) {
+    for (int i = 1; i < pieces.size(); i++) {
+      Piece before = pieces.get(i - 1);
+      if (before.run() == run
+          && hasGap(before, pieces.get(i))
+          && before.end() > pieces.getLast().end() - bytes) {
+        return pieces.subList(0, i);
+      }
+    }
+    return pieces;
+  }
+
+  /** Returns the piece from which on nothing is missing, unless nothing is missing at all. */
+  public static Optional<Piece> afterLastGap(List<Piece> pieces) {
+    return IntStream.range(1, pieces.size())
+        .filter(it -> hasGap(pieces.get(it - 1), pieces.get(it)))
+        .mapToObj(pieces::get)
+        .reduce((_, later) -> later);
+  }
+
+  private static boolean hasGap(Piece before, Piece after) {
+    return before.run() == after.run() && before.end() != after.offset();
   }
 
   /** Each byte gets its earliest time, because a new backup gets old output. */

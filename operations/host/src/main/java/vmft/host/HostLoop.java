@@ -17,6 +17,7 @@ import vmft.core.Daemon;
 import vmft.core.Version;
 import vmft.host.adapters.RemoteCluster;
 import vmft.host.adapters.ThreadLoop;
+import vmft.host.archive.ArchiveLoop;
 import vmft.host.commands.HostDrain;
 import vmft.host.decisions.Identity;
 import vmft.host.files.CopyServer;
@@ -69,6 +70,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   private final boolean witness;
   private final HostArbiter arbiter;
   private final DiskWatch disk;
+  private final ArchiveLoop archives;
 
   /** The gateways, or empty on a host that publishes no ports. */
   private final Optional<Gateways> gateways;
@@ -113,6 +115,10 @@ final class HostLoop implements HostController.Host, AutoCloseable {
             : Optional.empty();
     this.files = witness ? Optional.empty() : offerFiles(neighbours());
     threads.execute(new ScrubLoop(neighbours()));
+    this.archives = new ArchiveLoop(registry, neighbours(), threads, notes);
+    if (!witness) {
+      threads.execute(archives);
+    }
     // If all replicas of a machine die, no record changes.
     Supervisor.Host processes =
         new ReplicaProcesses(
@@ -234,6 +240,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
   @Override
   public void publish(Fleet fleet) {
     latest = fleet;
+    archives.onRead();
     unpublished.clear();
     unpublished.add(fleet);
   }

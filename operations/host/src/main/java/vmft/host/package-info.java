@@ -9,6 +9,7 @@
  *   <li>{@link vmft.host.decisions}: what a host, a replica or a command does about that.
  *   <li>{@link vmft.host.loops}: the control loops that carry the decisions out.
  *   <li>{@link vmft.host.files}: what a host keeps of a machine on its disk.
+ *   <li>{@link vmft.host.archive}: the copies that restic keeps for later.
  *   <li>{@link vmft.host.commands}: what runs when an operator types a command.
  * </ol>
  *

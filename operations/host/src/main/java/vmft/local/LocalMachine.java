@@ -11,6 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,6 +44,8 @@ import vmft.trace.TraceException;
  * clients      locked by commands that need the hosts, so that these do not end meanwhile
  * volume.img   see LocalVolume
  * architecture of the guest that has last used the volume; without it, riscv64
+ * archive.json see ArchiveSettings
+ * before-TIME/ the volume and the hosts that a restore has set aside
  * logs/
  * hosts/a/     list, arbiter and machine folder of one host; also b and c
  * hosts/options, hosts/state, and the files of CrashWatch
@@ -281,6 +285,26 @@ public record LocalMachine(String name, Path path) {
     if (Files.exists(hostsFolder())) {
       DurableFile.rename(hostsFolder(), garbage);
       Folders.delete(garbage);
+    }
+  }
+
+  /**
+   * Moves the volume and the hosts of a stopped machine into a new folder, and returns that. The
+   * hosts go first, because {@code volume.img} is a whole machine's data without them.
+   */
+  public Path setAside(Instant now) throws IOException, InterruptedException {
+    try (FolderLock _ = lock().orElseThrow(this::isRunning)) {
+      if (hasReplicas()) {
+        throw isRunning();
+      }
+      Path aside = path.resolve("before-" + now.truncatedTo(ChronoUnit.SECONDS));
+      Files.createDirectory(aside, DurableFile.PRIVATE_FOLDER);
+      for (Path file : List.of(hostsFolder(), volume().image(), path.resolve("volume"))) {
+        if (Files.exists(file)) {
+          DurableFile.rename(file, aside.resolve(file.getFileName()));
+        }
+      }
+      return aside;
     }
   }
 

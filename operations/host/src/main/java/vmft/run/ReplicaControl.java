@@ -208,7 +208,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
       case STOCK -> stock.to(request.argument());
       case SEND_SNAPSHOT -> snapshot(request.argument());
       case VOLUME -> new ByteArrayInputStream(disk.answer(VolumeQuestion.from(request)));
-      case FILES, LOGS -> throw new IOException(NO_SUCH_ORDER);
+      case FILES, LOGS, ARCHIVE -> throw new IOException(NO_SUCH_ORDER);
       default -> text(Json.line(answer(request)));
     };
   }
@@ -277,7 +277,7 @@ public final class ReplicaControl implements Responder, AutoCloseable {
         case DROP_BACKUP -> change(LiveReplica::dropBackups);
         case DISMISS ->
             change((live, answer) -> live.dismiss(ReplicaId.parse(request.argument()), answer));
-        case MAIL, SEND_SNAPSHOT, STOCK, FILES, LOGS, VOLUME -> report(NO_SUCH_ORDER);
+        case MAIL, SEND_SNAPSHOT, STOCK, FILES, LOGS, ARCHIVE, VOLUME -> report(NO_SUCH_ORDER);
         case LOOK -> {
           look.run();
           yield report(null);

@@ -40,6 +40,12 @@ public record MachineEvent(long millis, Kind kind, String machine, String text) 
     UP,
     /** Less than a tenth of the volume is free. */
     FILLING,
+    /** An attempt to archive the machine has failed, or its last archive is old. */
+    UNARCHIVED,
+
+    /** It has a new archive since. */
+    ARCHIVED,
+
     /** A host has repaired its files of the machine from another copy. */
     REPAIRED,
 

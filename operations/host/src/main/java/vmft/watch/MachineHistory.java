@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import vmft.control.GuestDeath;
 import vmft.control.MachineReport;
@@ -16,6 +17,7 @@ import vmft.control.ReplicaReport;
 import vmft.core.MachineId;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
+import vmft.host.records.Archiving;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Finding;
 import vmft.host.records.Holder;
@@ -70,6 +72,8 @@ public final class MachineHistory {
 
   /** The time of the last death of the guest that operators were told. */
   private long toldDeathMicros;
+
+  private boolean hasArchiveAlarm;
 
   public MachineHistory(String name) {
     this.name = name;
@@ -153,7 +157,29 @@ public final class MachineHistory {
       sample();
     }
     watchGuest(machine, millis, add);
+    watchArchives(now, millis, add);
     return keep(found);
+  }
+
+  private void watchArchives(Checkup now, long millis, BiConsumer<Kind, String> add) {
+    Optional<String> alarm = now.archiveAlarm(TimeUnit.MILLISECONDS.toSeconds(millis));
+    String machine = now.machine().name();
+    if (alarm.isPresent() && !hasArchiveAlarm) {
+      add.accept(Kind.UNARCHIVED, "%s: %s.".formatted(machine, alarm.get()));
+    } else if (alarm.isEmpty() && hasArchiveAlarm && now.archiving().isPresent() && !isStopped()) {
+      add.accept(Kind.ARCHIVED, machine + " has a new archive.");
+    }
+    hasArchiveAlarm = alarm.isPresent();
+  }
+
+  /** Returns the records of a machine that gets archives. */
+  Optional<Archiving> archiving() {
+    return Optional.ofNullable(checkup).flatMap(Checkup::archiving);
+  }
+
+  /** Whether its last archive has failed, or is old. */
+  boolean hasArchiveAlarm() {
+    return hasArchiveAlarm;
   }
 
   private void watchGuest(String machine, long millis, BiConsumer<Kind, String> add) {

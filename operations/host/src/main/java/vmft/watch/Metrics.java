@@ -42,6 +42,7 @@ final class Metrics {
     Metrics metrics = new Metrics();
     metrics.addMachines(machines);
     metrics.addRepairs(known);
+    metrics.addArchives(machines.stream().filter(it -> it.archiving().isPresent()).toList());
     metrics.addAnswering(
         machines.stream().filter(it -> !it.isSilent() && it.last().isPresent()).toList());
     votes.ifPresent(metrics::addVotes);
@@ -62,6 +63,17 @@ final class Metrics {
         "vmft_answers",
         "Whether a replica of the machine answers.",
         values(machines, it -> it.answers() ? 1 : 0));
+  }
+
+  private void addArchives(List<MachineHistory> machines) {
+    gauge(
+        "vmft_archive_alarm",
+        "Whether the last attempt to archive the machine has failed, or its last archive is old.",
+        values(machines, it -> it.hasArchiveAlarm() ? 1 : 0));
+    gauge(
+        "vmft_archive_timestamp_seconds",
+        "The moment of the machine's last archive, in seconds since 1970; 0 without one.",
+        values(machines, it -> (double) it.archiving().orElseThrow().run().last()));
   }
 
   private void addRepairs(Collection<MachineHistory> machines) {

@@ -91,7 +91,8 @@ class ListedMachineTest {
             Optional.of(Reports.replica("a:7200", ReplicaState.PRIMARY, 1))
                 .filter(it -> holder instanceof Holder.Running),
             Map.of(),
-            Set.of());
+            Set.of(),
+            Optional.empty());
     return history.update(checkup, true, 0).stream().map(MachineEvent::kind).toList();
   }
 

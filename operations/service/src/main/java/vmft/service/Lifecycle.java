@@ -12,6 +12,8 @@ import java.util.Optional;
  * @param maxRestarts with {@link Restart#ON_FAILURE}; 0 for no limit
  * @param stopSignal empty for that of its image
  * @param stopTime after which it is killed
+ * @param beforeArchive what runs before each archive of the machine, such as a dump
+ * @param logBytes the least that each host keeps of its output; 0 for the usual amount
  * @param startsFirst whether the container of a new version starts before the old one stops
  * @param withdraws whether a release that fails is withdrawn if it changes this service
  */
@@ -25,6 +27,8 @@ public record Lifecycle(
     Duration stopTime,
     List<Hook> afterStart,
     List<Hook> beforeStop,
+    List<Hook> beforeArchive,
+    long logBytes,
     boolean startsFirst,
     boolean withdraws) {
   /** Three times Docker's time to stop, because programs are slower here. */
@@ -39,6 +43,8 @@ public record Lifecycle(
           Duration.ofSeconds(30),
           List.of(),
           List.of(),
+          List.of(),
+          0,
           false,
           false);
 
@@ -114,6 +120,8 @@ public record Lifecycle(
         USUAL.stopTime,
         List.of(),
         List.of(),
+        List.of(),
+        0,
         startsFirst,
         startsFirst);
   }

@@ -151,6 +151,10 @@ public final class Outline {
     }
     lifecycle.afterStart().forEach(it -> add("after start", describe(it)));
     lifecycle.beforeStop().forEach(it -> add("before stop", describe(it)));
+    lifecycle.beforeArchive().forEach(it -> add("before archive", describe(it)));
+    if (lifecycle.logBytes() > 0) {
+      add("logs", Math.ceilDiv(lifecycle.logBytes(), 1 << 20) + " MiB");
+    }
   }
 
   private String describe(Lifecycle.Hook hook) {

@@ -253,7 +253,7 @@ final class ModelArbiter {
       Map<String, MachineRecord> machines = new TreeMap<>();
       parts.values().forEach(it -> machines.putAll(it.decoded.machines()));
       Fleet shared = parts.get(HOSTS).decoded;
-      decoded = new Fleet(shared.hosts(), machines, shared.portsVersion());
+      decoded = new Fleet(shared.hosts(), machines, shared.portsVersion(), shared.archives());
     }
     return decoded;
   }

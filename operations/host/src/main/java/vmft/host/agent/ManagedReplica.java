@@ -23,10 +23,10 @@ import vmft.host.adapters.ThreadLoop;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.NextStep.Join;
 import vmft.host.files.Blueprints;
-import vmft.host.files.ConsoleLog;
 import vmft.host.files.Delivery;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.Neighbours;
+import vmft.host.files.RoomWriter;
 import vmft.host.loops.ClusterClient;
 import vmft.host.loops.LocalReplica;
 import vmft.host.loops.ReplicaLifecycle;
@@ -91,7 +91,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   private long recoveryNanos;
   private Optional<String> replacedDamage = Optional.empty();
   private Optional<GatewayClient> cable = Optional.empty();
-  private Optional<ConsoleLog.Writer> log = Optional.empty();
+  private Optional<RoomWriter> log = Optional.empty();
 
   /** The replica's store, or empty unless the machine is durable. */
   private final Optional<ReplicaStore> store;
@@ -127,7 +127,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
       return run.run(ArbiterGroup.of(hosts).toString(), this);
     } finally {
       deliveries.shutdownNow();
-      log.ifPresent(ConsoleLog.Writer::close);
+      log.ifPresent(RoomWriter::close);
       store.ifPresent(ReplicaStore::close);
     }
   }
@@ -395,7 +395,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
       if (lifecycle.step() instanceof Join join) {
         continued = OfferedMachine.status(join.live(), tls, ClusterClient.PATIENCE).consoleRun();
       } else if (recovered.isPresent()) {
-        continued = folder.consoleLog(blueprint).runOf(history).orElse(0);
+        continued = folder.consoleRooms(blueprint).runOf(history).orElse(0);
       }
     } catch (IOException e) {
       // The join fails, too, or the log's writer warns of the disk.
@@ -408,12 +408,13 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     store.ifPresent(it -> it.reportTo(replica));
     log =
         Optional.of(
-            folder
-                .consoleLog(blueprint)
-                .keep(
-                    with.console().history(),
-                    () -> with.control().consoleRun(consoleRun(with.console().history())),
-                    with.events()::note));
+            new RoomWriter(
+                folder.consoleRooms(blueprint),
+                blueprint,
+                () -> neighbours.fleet().get().machine(name()).blueprint().orElse(blueprint),
+                with.console().history(),
+                () -> with.control().consoleRun(consoleRun(with.console().history())),
+                with.events()::note));
     Delivery.Receiver receiver =
         new Delivery.Receiver(
             folder.guest(blueprint), blueprint.settings().get(Setting.GUEST), tls, deliveries);

@@ -25,6 +25,7 @@ import vmft.core.MachineId;
 import vmft.host.decisions.ConnectionPromise;
 import vmft.host.decisions.Health;
 import vmft.host.loops.ClusterClient;
+import vmft.host.records.Archiving;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Description;
@@ -47,13 +48,15 @@ import vmft.tls.TlsSettings;
  * @param holder what the replica at the holder's address has said, if it is one of this machine
  * @param backups the same for the backups, by host
  * @param voting the hosts that have answered themselves
+ * @param archiving empty unless the machine gets archives
  */
 public record Checkup(
     MachineRecord machine,
     Health health,
     Optional<ReplicaReport> holder,
     Map<String, ReplicaReport> backups,
-    Set<String> voting) {
+    Set<String> voting,
+    Optional<Archiving> archiving) {
   private static final int THREADS = 32;
 
   /**
@@ -95,7 +98,8 @@ public record Checkup(
     backups.forEach((host, it) -> sightings.put(host, sighting(it)));
     Health.Evidence evidence =
         new Health.Evidence(fleet, fresh, voting, holder.map(Checkup::sighting), sightings);
-    return new Checkup(machine, Health.of(machine, evidence), holder, backups, voting);
+    return new Checkup(
+        machine, Health.of(machine, evidence), holder, backups, voting, fleet.archiving(machine));
   }
 
   /** The first of the backups. */
@@ -106,6 +110,13 @@ public record Checkup(
   /** Returns the reports of the replicas that have answered, the holder first. */
   public Stream<ReplicaReport> replicas() {
     return Stream.concat(holder.stream(), backups.values().stream());
+  }
+
+  /** Returns why its archives need an operator. A stopped machine gets none. */
+  public Optional<String> archiveAlarm(long epochSeconds) {
+    return archiving
+        .filter(_ -> machine.isWanted(Description.Wanted.RUNNING))
+        .flatMap(it -> it.alarm(epochSeconds));
   }
 
   /** See {@link Health#tolerance}. */

@@ -54,7 +54,7 @@ public record Operator(Registry registry, String name, Consumer<String> log) {
       this(guest, volumeContent, ownDisk, false);
     }
 
-    static final Sources NONE = new Sources(GuestFiles.NONE, null, Optional.empty());
+    public static final Sources NONE = new Sources(GuestFiles.NONE, null, Optional.empty());
   }
 
   /** See {@link MachineCommand#up}. */

@@ -40,8 +40,13 @@ public record Adoption(
    *
    * @param copy its id; empty for the machine's present files, or else this host's only ones
    * @param discardsMemory whether the machine is to boot from the volume
+   * @param isArchive whether a restore has just fetched that copy
    */
-  public record Request(Optional<String> copy, boolean discardsMemory) {}
+  public record Request(Optional<String> copy, boolean discardsMemory, boolean isArchive) {
+    public Request(Optional<String> copy, boolean discardsMemory) {
+      this(copy, discardsMemory, false);
+    }
+  }
 
   /**
    * @param life a new one
@@ -65,7 +70,9 @@ public record Adoption(
     if (running && !machine.isLost()) {
       return new Wait(Advice.noAnswer(machine));
     }
-    if (machine.term() == 0 && watched.compareTo(MachineRecord.LOST) < 0) {
+    // A name of which neither the arbiter nor this host knows is free, as it is for 'up'.
+    boolean isNew = request.isArchive() && here.size() == 1 && machine.description().isEmpty();
+    if (machine.term() == 0 && !isNew && watched.compareTo(MachineRecord.LOST) < 0) {
       return new Wait("a replica of %s that still runs would speak up now".formatted(name));
     }
     KeptCopy found = fitting.get(0);

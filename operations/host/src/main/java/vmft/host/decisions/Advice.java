@@ -462,7 +462,7 @@ public final class Advice {
         .formatted(machine, why);
   }
 
-  static String takenPort(Fleet.Conflict taken) {
+  public static String takenPort(Fleet.Conflict taken) {
     return Program.named(
             "port %d belongs to %s; choose another one, or free it: ./vmft remove %2$s")
         .formatted(taken.port(), taken.machine());

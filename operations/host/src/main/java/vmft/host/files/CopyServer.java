@@ -25,6 +25,7 @@ import vmft.channel.netty.Responder;
 import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
 import vmft.core.Sha256;
+import vmft.host.archive.ArchiveSettings;
 import vmft.host.loops.MachineFiles.Item;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
@@ -44,8 +45,8 @@ import vmft.volume.Layout;
 /**
  * Lets other hosts read the files of machines that do not run; {@link RemoteOriginal} is the
  * client. A question is a machine's name, a blank, and an order with a {@link Request} or a {@link
- * VolumeQuestion}, or an order for its {@link ConsoleLog}. The question {@value #FINDINGS} asks for
- * this host's {@link DamageLog}.
+ * VolumeQuestion}, or an order for its {@link ConsoleRooms}. The question {@value #FINDINGS} asks
+ * for this host's {@link DamageLog}.
  *
  * @param folders by the name of their machine
  */
@@ -100,12 +101,16 @@ public record CopyServer(Neighbours neighbours, Function<String, MachineFolder> 
         Optional.of(name)
             .filter(it -> words.length == 2 && Records.MACHINE_NAME.matcher(it).matches())
             .flatMap(it -> ReplicaRequest.fromOrder(words[1], neighbours.hosts().machine(it)))
-            .filter(it -> Set.of(Kind.FILES, Kind.LOGS, Kind.VOLUME).contains(it.kind()))
+            .filter(
+                it -> Set.of(Kind.FILES, Kind.LOGS, Kind.ARCHIVE, Kind.VOLUME).contains(it.kind()))
             .orElseThrow(() -> new IOException("expected a request with the key of a machine"));
     if (order.kind() == Kind.LOGS) {
       return new ByteArrayInputStream(folders.apply(name).consoleRecords(order.argument()));
     }
     try {
+      if (order.kind() == Kind.ARCHIVE) {
+        return Files.newInputStream(ArchiveSettings.fileOf(neighbours.hosts(), name));
+      }
       return order.kind() == Kind.VOLUME
           ? new ByteArrayInputStream(answer(name, VolumeQuestion.from(order)))
           : answer(

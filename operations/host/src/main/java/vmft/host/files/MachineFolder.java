@@ -47,6 +47,8 @@ import vmft.tls.Hosts;
  * blueprint.json          for the case that the arbiter loses its folders
  * replica.log             of the processes that vmft host starts
  * crash-report-HOST       where the JVM of the last process reports a crash
+ * archive.json            see {@link vmft.host.archive.ArchiveSettings}
+ * restoring/              while a restore fetches an archive
  * no-windows              since windows may have crashed a process
  * LIFE/blueprint.json     lets an operator continue a life that is set aside
  * LIFE/term               the last one that the arbiter has heard of from this host
@@ -59,7 +61,7 @@ import vmft.tls.Hosts;
  * LIFE/store-ID/          the store of a durable machine
  * LIFE/saved-REPLICA.vm   the memory of a stopped machine
  * LIFE/incoming/          while this host fetches a copy of such a machine
- * LIFE/console, console.1 see {@link ConsoleLog}
+ * LIFE/console*, logs/    see {@link ConsoleRooms}
  * LIFE/versions/          earlier guests, which only vmft 1.3 has kept and read
  * </pre>
  */
@@ -272,14 +274,21 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
     return life(blueprint).resolve("guest");
   }
 
-  public ConsoleLog consoleLog(Blueprint blueprint) {
-    return new ConsoleLog(life(blueprint).resolve("console"));
+  public ConsoleRooms consoleRooms(Blueprint blueprint) {
+    return new ConsoleRooms(life(blueprint));
   }
 
-  /** See {@link ConsoleLog#records}. Empty if this host has no files of that life. */
-  public byte[] consoleRecords(String life) throws IOException {
-    Optional<Blueprint> known = lives().stream().filter(it -> it.life().equals(life)).findFirst();
-    return known.isPresent() ? consoleLog(known.get()).records() : new byte[0];
+  /**
+   * Answers "LIFE QUESTION"; see {@link ConsoleRooms#answer}. The answer is empty if this host has
+   * no files of that life.
+   */
+  public byte[] consoleRecords(String page) throws IOException {
+    String[] words = page.split(" ", 2);
+    Optional<Blueprint> known =
+        lives().stream().filter(it -> it.life().equals(words[0])).findFirst();
+    return known.isPresent()
+        ? consoleRooms(known.get()).answer(words.length == 1 ? "" : words[1])
+        : new byte[0];
   }
 
   // ---- copies of the disk ----------------------------------------------------------------------

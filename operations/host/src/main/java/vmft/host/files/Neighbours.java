@@ -107,11 +107,18 @@ public record Neighbours(Hosts hosts, TlsSettings tls, Supplier<Fleet> fleet) {
     return DamageLog.parse(new String(ask(host, CopyServer.FINDINGS, REPAIR), UTF_8));
   }
 
-  /** What another host has kept of a machine's console; see {@link ConsoleLog#records}. */
-  public byte[] consoleRecords(String host, String machine, String life) throws IOException {
-    String order =
-        new ReplicaRequest(ReplicaRequest.Kind.LOGS, life).toOrder(hosts.machine(machine));
-    return ask(host, machine + " " + order, REPAIR);
+  /** What another host has kept of a machine's console; see {@link ConsoleRooms#answer}. */
+  public byte[] consoleRecords(String host, String machine, String page) throws IOException {
+    return ask(host, machine, new ReplicaRequest(ReplicaRequest.Kind.LOGS, page));
+  }
+
+  /** Returns the file with a host's {@link vmft.host.archive.ArchiveSettings}. */
+  public byte[] archiveSettings(String host, String machine) throws IOException {
+    return ask(host, machine, new ReplicaRequest(ReplicaRequest.Kind.ARCHIVE, "-"));
+  }
+
+  private byte[] ask(String host, String machine, ReplicaRequest request) throws IOException {
+    return ask(host, machine + " " + request.toOrder(hosts.machine(machine)), REPAIR);
   }
 
   private byte[] ask(String host, String subject, Duration patience) throws IOException {

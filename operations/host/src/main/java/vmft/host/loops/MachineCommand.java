@@ -241,7 +241,8 @@ public final class MachineCommand {
     MachineRecord machine = seen.machine();
     Adoption.Request request =
         adopted
-            .map(it -> new Adoption.Request(Optional.of(it), typed.discardsMemory()))
+            .map(it ->
+                new Adoption.Request(Optional.of(it), typed.discardsMemory(), typed.isArchive()))
             .orElse(typed);
     Change change =
         new Adoption(

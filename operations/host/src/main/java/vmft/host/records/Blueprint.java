@@ -40,6 +40,9 @@ public record Blueprint(
 
   public static final String DEFAULT_KEEP = "10m";
 
+  /** The most room for a service's output, whatever its guest reports. */
+  private static final long MAX_LOG_MIB = 256;
+
   /** Where a machine keeps what it writes to its disk. */
   public enum Storage {
     /** The machine's data is only in the replicas' memory, so it cannot boot again by itself. */
@@ -165,6 +168,15 @@ public record Blueprint(
         .flatMap(it -> Stream.of(it.split(" ")))
         .map(it -> it.replaceFirst("=.*", ""))
         .toList();
+  }
+
+  /** Returns the room that a service's {@code logging} gives its output on each host. */
+  public Optional<Long> logBytesOf(String service) {
+    return get(Setting.SERVICES).stream()
+        .flatMap(it -> Stream.of(it.split(" ")))
+        .filter(it -> it.startsWith(service + "=") && it.matches(".*,logs=[1-9]\\d{0,5}M"))
+        .map(it -> Math.min(MAX_LOG_MIB, Long.parseLong(it.replaceAll(".*=|M$", ""))) << 20)
+        .findFirst();
   }
 
   public boolean hasSeparateDisks() {

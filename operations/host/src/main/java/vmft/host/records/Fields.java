@@ -40,6 +40,15 @@ public record Fields(String word, Map<String, String> values) {
     return this;
   }
 
+  /** Makes a value of any text. Of a long one, it keeps the beginning and the end. */
+  static String shortened(String text, int length) {
+    String plain = text.replace(';', ',').replaceAll("[^ -~]", "?");
+    int half = (length - "...".length()) / 2;
+    return plain.length() <= length
+        ? plain
+        : plain.substring(0, half) + "..." + plain.substring(plain.length() - half);
+  }
+
   String get(String name) {
     return values.getOrDefault(name, "");
   }

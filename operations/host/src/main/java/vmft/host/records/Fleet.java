@@ -21,13 +21,27 @@ import vmft.net.Publication;
  * @param hosts the members of the list
  * @param machines by name; perhaps only those that were asked for
  * @param portsVersion see {@link Records#ports}; 0 unless all machines were asked for
+ * @param archives by the names of machines that have ever had a plan
  */
 public record Fleet(
-    List<HostRecord> hosts, Map<String, MachineRecord> machines, long portsVersion) {
+    List<HostRecord> hosts,
+    Map<String, MachineRecord> machines,
+    long portsVersion,
+    Map<String, Archiving> archives) {
   public static final Fleet NONE = new Fleet(List.of(), Map.of());
 
   public Fleet(List<HostRecord> hosts, Map<String, MachineRecord> machines) {
-    this(hosts, machines, 0);
+    this(hosts, machines, 0, Map.of());
+  }
+
+  /** Returns the records of a name, which may be those of a removed machine. */
+  public Archiving archives(String name) {
+    return archives.getOrDefault(name, Archiving.NONE);
+  }
+
+  /** Returns the records of a machine that gets archives. */
+  public Optional<Archiving> archiving(MachineRecord machine) {
+    return Optional.of(archives(machine.name())).filter(it -> it.plan().isFor(machine));
   }
 
   public MachineRecord machine(String name) {

@@ -49,6 +49,8 @@ import vmft.tls.Hosts.Host;
  * NAME+has/CHECKSUM   version   {@link ProgressRecord} of the host with that checksum
  * NAME+fork/CHECKSUM  term      {@link Fork} that has left that host's copy behind
  * NAME+lack/CHECKSUM  version   {@link Obstacle.Report} of the host with that checksum
+ * NAME+archive        version   {@link ArchivePlan}
+ * NAME+archived       version   {@link ArchiveRun}; its host repeats it while it works
  * NAME+want           version   {@link Description}, with the digest of its blueprint
  * ~host/HOST          version   {@link HostFacts}
  * ~host/HOST+links    version   {@link LinkRecord}
@@ -79,6 +81,8 @@ import vmft.tls.Hosts.Host;
  *     an obstacle
  *   running, stopped,       detached, replacing, backups, host-ports, blueprint and next (digests),
  *     removed                 release. The arbiter frees the text of next after its grace period
+ *   plan                    id, era, series, since, every (seconds), keep, in
+ *   WANTED, RUNNING, ENDED  series, host (CHECKSUM), at, last, why
  *   host                    votes, witness, draining, free (MiB), gateway, aside, arbiter, files,
  *                           clone, addresses, v (release); disk (mount point) with its state, room (MiB) and
  *                           found (the last damage, in ms since 1970)
@@ -102,6 +106,8 @@ public final class Records {
   private static final String FORK = "+fork/";
   private static final String LACK = "+lack/";
   private static final String WANT = "+want";
+  private static final String ARCHIVE = "+archive";
+  private static final String ARCHIVED = "+archived";
   private static final String LINKS = "+links";
   private static final String PORTS = "~ports";
   private static final int PART_CHARACTERS = 250;
@@ -280,6 +286,14 @@ public final class Records {
     return new Write(version, next.text(), List.of());
   }
 
+  public Write archivePlan(String machine, ArchivePlan next) {
+    return new Write(new Term(key(machine + ARCHIVE), next.version()), next.text(), List.of());
+  }
+
+  public Write archiveRun(String machine, ArchiveRun next) {
+    return new Write(new Term(key(machine + ARCHIVED), next.version()), next.text(), List.of());
+  }
+
   private static String hostOf(Copy copy) {
     return checksum(copy.host());
   }
@@ -364,7 +378,20 @@ public final class Records {
     return new Fleet(
         members.stream().map(it -> host(it, byKey, members)).toList(),
         machines,
-        byKey.containsKey(PORTS) ? numberOf(byKey.get(PORTS)) : 0);
+        byKey.containsKey(PORTS) ? numberOf(byKey.get(PORTS)) : 0,
+        machines.keySet().stream()
+            .filter(it -> byKey.containsKey(it + ARCHIVE))
+            .collect(Collectors.toMap(it -> it, it -> archiving(it, byKey))));
+  }
+
+  private static Archiving archiving(String machine, Map<String, Winner> byKey) {
+    Winner plan = byKey.get(machine + ARCHIVE);
+    Winner run = byKey.get(machine + ARCHIVED);
+    return new Archiving(
+        ArchivePlan.parse(plan.claim().claimant(), numberOf(plan)),
+        run == null
+            ? ArchiveRun.NONE
+            : ArchiveRun.parse(run.claim().claimant(), numberOf(run), run.silence()));
   }
 
   private static HostRecord host(Host member, Map<String, Winner> byKey, List<Host> members) {

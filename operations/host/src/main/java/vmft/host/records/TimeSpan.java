@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 
 /** A duration as operators type it, such as {@code 90s}, {@code 10m} or {@code 2h}. */
 public record TimeSpan(Duration duration) {
-  private static final Pattern TEXT = Pattern.compile("0|(\\d{1,5})([smh])");
+  private static final Pattern TEXT = Pattern.compile("0|(\\d{1,5})([smhd])");
 
   /**
    * @throws IllegalArgumentException with one line
@@ -25,7 +25,8 @@ public record TimeSpan(Duration duration) {
         switch (match.group(2)) {
           case "s" -> Duration.ofSeconds(number);
           case "m" -> Duration.ofMinutes(number);
-          default -> Duration.ofHours(number);
+          case "h" -> Duration.ofHours(number);
+          default -> Duration.ofDays(number);
         });
   }
 

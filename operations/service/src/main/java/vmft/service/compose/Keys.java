@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
-import vmft.core.Program;
 import vmft.core.Spelling;
 
 /** vmft's answer to each key that the Compose specification has for a service. */
@@ -15,8 +14,8 @@ final class Keys {
       """
       build cap_add cap_drop command configs container_name cpu_period cpu_quota cpu_shares cpus
       depends_on deploy devices dns dns_opt dns_search domainname entrypoint env_file environment
-      expose extends extra_hosts group_add healthcheck hostname image init ipc labels links mem_limit
-      mem_reservation network_mode networks oom_score_adj pid pids_limit platform ports post_start
+      expose extends extra_hosts group_add healthcheck hostname image init ipc labels links logging
+      mem_limit mem_reservation network_mode networks oom_score_adj pid pids_limit platform ports post_start
       pre_stop privileged profiles pull_policy read_only restart runtime scale secrets security_opt
       shm_size stdin_open stop_grace_period stop_signal sysctls tmpfs tty ulimits user volumes
       volumes_from working_dir\
@@ -29,7 +28,6 @@ final class Keys {
 
   static {
     answer(HONOURED + " " + REMARKS, (key, value) -> {});
-    ignore("logging", Program.named("./vmft logs has the output"));
     ignore("mem_swappiness memswap_limit", "the machine has no swap");
     ignore("oom_kill_disable", "cgroup v2 lacks it");
     ignore("cpuset cpu_rt_period cpu_rt_runtime", "the machine has its own processors; see --smp");

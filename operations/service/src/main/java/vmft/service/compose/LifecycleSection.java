@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import vmft.core.Program;
 import vmft.core.Spelling;
 import vmft.service.HealthCheck;
 import vmft.service.Launch;
@@ -30,6 +31,9 @@ final class LifecycleSection {
           Condition.COMPLETED);
 
   private static final int MAX_COUNT = 999_999_999;
+
+  /** The hosts' limit, because {@code logs} has all of it in memory. */
+  private static final long MAX_LOG_BYTES = 256 << 20;
 
   private LifecycleSection() {}
 
@@ -73,8 +77,33 @@ final class LifecycleSection {
         service.get("stop_grace_period").duration(Lifecycle.USUAL.stopTime()),
         service.get("post_start").each(LifecycleSection::hook),
         service.get("pre_stop").each(LifecycleSection::hook),
+        service.get("x-pre_archive").each(LifecycleSection::hook),
+        service.get("logging").read(LifecycleSection::logBytes, 0L),
         startsFirst,
         update.read(it -> withdraws(it.get("failure_action"), startsFirst), false));
+  }
+
+  /** Docker's other drivers send the output elsewhere. */
+  private static long logBytes(Value logging) {
+    Value driver = logging.withOnly("driver", "options").get("driver");
+    if (!driver.textOr("local").matches("json-file|local")) {
+      driver.ignore(Program.named("./vmft logs has the output"));
+    }
+    Value options = logging.get("options");
+    options
+        .entries()
+        .forEach((key, value) -> {
+          if (!key.matches("max-(size|file)")) {
+            value.ignore("only max-size and max-file count");
+          }
+        });
+    long bytes =
+        Math.min(options.get("max-size").bytes(), MAX_LOG_BYTES + 1)
+            * Math.max(1, options.get("max-file").number(1, MAX_COUNT));
+    if (bytes > MAX_LOG_BYTES) {
+      options.note("the hosts keep at most %d MiB of a service's output", MAX_LOG_BYTES >> 20);
+    }
+    return Math.min(bytes, MAX_LOG_BYTES);
   }
 
   private static boolean withdraws(Value action, boolean startsFirst) {

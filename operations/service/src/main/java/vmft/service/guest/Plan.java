@@ -51,9 +51,17 @@ record Plan(Application application, Map<String, Image> images, Processor machin
     return words;
   }
 
-  /** Names a service's image with its digest, in one word. */
+  /**
+   * Names a service's image with its digest, in one word. The room for its output follows, because
+   * this word reaches the hosts with each release.
+   */
   static String imageOf(Service service, Image image) {
-    return sourceOf(service.source()) + "@" + image.digest();
+    return sourceOf(service.source())
+        + "@"
+        + image.digest()
+        + (service.lifecycle().logBytes() == 0
+            ? ""
+            : ",logs=%dM".formatted(Math.ceilDiv(service.lifecycle().logBytes(), 1 << 20)));
   }
 
   static String sourceOf(Service.Source source) {

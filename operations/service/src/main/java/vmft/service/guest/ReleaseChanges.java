@@ -106,7 +106,8 @@ record ReleaseChanges(Release before, Release after) {
         lifecycle.dependencies().stream().map(it -> List.of(it.service(), it.condition())).toList(),
         List.of(
             lifecycle.restart(), lifecycle.health(), lifecycle.stopSignal(), lifecycle.stopTime()),
-        List.of(lifecycle.afterStart(), lifecycle.beforeStop()),
+        List.of(lifecycle.afterStart(), lifecycle.beforeStop(), lifecycle.beforeArchive()),
+        lifecycle.logBytes(),
         List.of(lifecycle.startsFirst(), lifecycle.withdraws()),
         List.of(service.borrowed(), service.networking(), service.sandbox()));
   }

@@ -352,8 +352,12 @@ final class Settings {
             "after_start",
             lifecycle.afterStart().stream().map(it -> hook("post_start", it, service)))
         + function(
-            "before_stop",
-            lifecycle.beforeStop().stream().map(it -> hook("pre_stop", it, service)));
+            "before_stop", lifecycle.beforeStop().stream().map(it -> hook("pre_stop", it, service)))
+        + (lifecycle.beforeArchive().isEmpty() // so that a container of vmft 1.3 runs on
+            ? ""
+            : function(
+                "before_archive",
+                lifecycle.beforeArchive().stream().map(it -> hook("x-pre_archive", it, service))));
   }
 
   private String hook(String key, Lifecycle.Hook hook, Service service) {

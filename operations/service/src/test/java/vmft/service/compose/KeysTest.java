@@ -99,6 +99,22 @@ final class KeysTest {
   }
 
   @Test
+  void honoursTheRoomForLogsAndTheHookForArchives() throws IOException {
+    Service service =
+        service(
+            """
+            logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
+            x-pre_archive: [{command: pg_dumpall, user: postgres}]
+            """);
+
+    assertThat(service.lifecycle().logBytes()).isEqualTo(30 << 20);
+    assertThat(service.lifecycle().beforeArchive())
+        .map(it -> it.command().getFirst())
+        .containsExactly("pg_dumpall");
+    assertThat(notes).isEmpty();
+  }
+
+  @Test
   void honoursRightsAndLimits() throws IOException {
     String keys =
         """
