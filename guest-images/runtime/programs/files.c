@@ -3,6 +3,8 @@
 // The name of a copy until it is whole. The next attempt deletes what a power cut has left.
 #define UNFINISHED ".vmft-unfinished"
 
+#define MARK "user.vmft.written"
+
 enum { STATX_BASIC_STATS = 0x7ff, CHUNK_BYTES = 64 << 10 };
 
 static char chunks[2][CHUNK_BYTES];
@@ -38,6 +40,7 @@ struct entry look_at(int folder, const char *name) {
   entry.group = status.group;
   entry.bytes = status.bytes;
   entry.modified = status.times[3][0];
+  entry.has_fraction = status.times[3][1] != 0;
   return entry;
 }
 
@@ -81,6 +84,21 @@ bool have_same_content(const struct entry *one, const struct entry *other) {
 
 bool have_same_rights(const struct entry *one, const struct entry *other) {
   return one->mode == other->mode && one->user == other->user && one->group == other->group;
+}
+
+bool has_mark(const struct entry *entry) {
+  if (entry->kind != PLAIN) return false;
+  int file = open_entry(entry, O_RDONLY);
+  bool has = system_call(SYS_fgetxattr, file, (long)MARK, 0, 0, 0, 0) >= 0;
+  close_if_open(&file);
+  return has;
+}
+
+bool set_mark(const struct entry *entry) {
+  int file = open_entry(entry, O_RDONLY);
+  long result = change(SYS_fsetxattr, file, (long)MARK, (long)"", 0, 0);
+  close_if_open(&file);
+  return result == 0 || result == -EOPNOTSUPP; // a volume in memory has no rollback
 }
 
 bool take_rights(const struct entry *entry, const struct entry *like) {

@@ -4,6 +4,7 @@
 #include "system.h"
 
 enum {
+  SYS_fsetxattr = BY_ARCHITECTURE(7, 190),
   SYS_fgetxattr = BY_ARCHITECTURE(10, 193),
   SYS_mkdirat = BY_ARCHITECTURE(34, 258),
   SYS_symlinkat = BY_ARCHITECTURE(36, 266),
@@ -15,7 +16,7 @@ enum {
   SYS_syncfs = BY_ARCHITECTURE(267, 306),
   SYS_statx = BY_ARCHITECTURE(291, 332),
 };
-enum { ENOENT = 2, ENOTEMPTY = 39, O_EXCL = 0200, O_NOFOLLOW = 0400000, AT_SYMLINK_NOFOLLOW = 0x100, AT_REMOVEDIR = 0x200 };
+enum { ENOENT = 2, ENOTEMPTY = 39, EOPNOTSUPP = 95, O_EXCL = 0200, O_NOFOLLOW = 0400000, AT_SYMLINK_NOFOLLOW = 0x100, AT_REMOVEDIR = 0x200 };
 enum { NO_FOLDER = -1 };
 
 struct entry {
@@ -25,6 +26,7 @@ struct entry {
   uint32_t mode, user, group;
   uint64_t bytes;
   long modified;
+  bool has_fraction; // whether that time is no whole second, as those of a release are
 };
 
 // Makes a system call that changes the volume. It is alone in change.c, so that a test can let each call fail.
@@ -40,6 +42,10 @@ int enter(const struct entry *entry);
 // Two missing entries have the same content, and so have two folders. An unreadable one is like no other.
 bool have_same_content(const struct entry *one, const struct entry *other);
 bool have_same_rights(const struct entry *one, const struct entry *other);
+
+// The mark says that a service has written a plain file's content. It stays until the file is replaced.
+bool has_mark(const struct entry *entry);
+bool set_mark(const struct entry *entry);
 
 // Gives a new name a copy of a file or link, or an empty folder. A failure leaves a part of it.
 bool make_copy(const struct entry *entry, const struct entry *source, const struct entry *rights);

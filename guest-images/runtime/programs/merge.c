@@ -2,8 +2,9 @@
 // A file follows the release unless the service has changed its content. If both have changed it, the service's version stays, and
 // the program prints its path. It can be repeated after a failure or a power cut.
 //
-// Usage: merge check|apply plain|upper OLD NEW OWN
+// Usage: merge check|apply|return plain|upper OLD NEW OWN
 //   check     changes nothing. It also prints each file that would be deleted from a plain folder, after a -
+//   return    applies an earlier release. What a service has written stays, although a later release has brought the same
 //   OLD, NEW  the folders that the last release and the new one have brought. Their tables FOLDER.vmft-sums, which
 //             vmft.service.image.FileSums writes, save a look at what is the same in both
 //   OWN       plain: a whole folder. upper: the upper layer of an overlay on OLD, which is not mounted
@@ -17,7 +18,7 @@ struct versions {
   struct entry old, new, own;
 };
 
-static bool applies, has_failed;
+static bool applies, returns, has_failed;
 static char path[PATH_BYTES];
 
 static struct sums {
@@ -65,6 +66,16 @@ static void tell(const char *mark) {
 
 static void merge_folders(int old, int new, int own, bool is_upper);
 
+// Whether the own entry is only what the last release has brought.
+static bool follows_release(const struct versions *is) {
+  return have_same_content(&is->own, &is->old) && !(returns && has_mark(&is->own));
+}
+
+// An operator has given the release a file of the service. An attempt that was cut off leaves an equal file, too, with the new time.
+static void mark_if_written(const struct versions *is) {
+  if (is->own.kind == PLAIN && (is->own.has_fraction || is->own.modified != is->new.modified)) APPLY(set_mark(&is->own));
+}
+
 // An overlay shows nothing below a folder that a service has deleted and made again.
 static bool is_opaque(int folder) {
   char value = 0;
@@ -83,9 +94,11 @@ static void merge_upper(struct versions *is) {
   if (is->own.kind == FOLDER) {
     descend(is, true);
     if (is->old.kind == FOLDER && is->new.kind != FOLDER) APPLY(delete_if_empty(&is->own));
-  } else if (have_same_content(&is->old, &is->new) || have_same_content(&is->own, &is->new)) {
+  } else if (have_same_content(&is->old, &is->new)) {
     return;
-  } else if (have_same_content(&is->own, &is->old)) {
+  } else if (have_same_content(&is->own, &is->new)) {
+    mark_if_written(is);
+  } else if (follows_release(is)) {
     APPLY(delete_file(&is->own));
   } else if (is->new.kind != MISSING) {
     tell("");
@@ -110,9 +123,11 @@ static void merge_plain(struct versions *is) {
   bool is_new_kind = is->own.kind == MISSING && is->old.kind != is->new.kind; // also where a power cut has followed the deletion
   if (have_same_content(&is->old, &is->new)) {
     if (is->own.kind == is->new.kind && !have_same_rights(&is->old, &is->new)) APPLY(take_rights(&is->own, &is->new));
-  } else if (!have_same_content(&is->own, &is->new)) {
+  } else if (have_same_content(&is->own, &is->new)) {
+    mark_if_written(is);
+  } else {
     bool has_place = is->own.folder != NO_FOLDER && is->own.kind != FOLDER;
-    if (has_place && (is_new_kind || have_same_content(&is->own, &is->old))) replace(is);
+    if (has_place && (is_new_kind || follows_release(is))) replace(is);
     else if (is->new.kind != MISSING) tell("");
   }
   if (is->new.kind == FOLDER && (is->own.kind == FOLDER || is->old.kind == FOLDER)) descend(is, false);
@@ -146,7 +161,8 @@ int main(int argc, char **argv) {
   has_failed = argc != 6;
   for (int i = 0; i < 3 && !has_failed; i++) has_failed = (folders[i] = open_path(argv[3 + i], O_DIRECTORY)) < 0;
   if (!has_failed) {
-    applies = equal(argv[1], "apply");
+    applies = !equal(argv[1], "check");
+    returns = equal(argv[1], "return");
     read_sums(&old_sums, argv[3]);
     read_sums(&new_sums, argv[4]);
     merge_folders(folders[0], folders[1], folders[2], equal(argv[2], "upper"));

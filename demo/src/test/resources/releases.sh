@@ -71,6 +71,10 @@ echo old >www/gone
 # Data does not stay behind.
 sed 's/^  db:/  postgres:/' compose.yaml >renamed.yaml
 refuses 'would start empty.*ln -s' vmft up shop --file renamed.yaml --detach
+sed 's|volumes: .\./www:/www|&, /www/uploads|' compose.yaml >nested.yaml
+in_service web 'busybox mkdir /www/uploads && echo photo >/www/uploads/one'
+refuses 'would hide.*uploads/one' vmft up shop --file nested.yaml --detach
+vmft cp --service web shop:/www/uploads www # no later rollback may delete it
 RESTIC_PASSWORD=hush vmft up shop --archive archives --detach
 says 'ARCHIVE +TIME +RELEASE .* 3 $' vmft archives shop --now
 
@@ -83,7 +87,7 @@ vmft status shop --wait
 curl --noproxy '*' -fs --retry 30 --retry-delay 1 --retry-all-errors "127.0.0.1:$other_port/page"
 if get page; then exit 1; fi
 says 'db: files at /tls.*published ports' vmft rollback shop
-[[ $(get page) == new ]]
+[[ "$(get page) $(get uploads/one)" == 'new photo' ]]
 
 # An update to a port that another program has changes nothing.
 python3 -m http.server --bind 127.0.0.1 "$other_port" >/dev/null 2>&1 &

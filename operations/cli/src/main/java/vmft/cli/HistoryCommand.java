@@ -47,12 +47,13 @@ abstract class HistoryCommand extends LifecycleCommand {
     } else if (!machine.has(Blueprint::hasServices)) {
       throw VmftException.badInput("%s has no services of --package, --container or --file", name);
     } else if (!changesRelease()
-        && (machine.state() == MachineState.SAVED || (machine.isOff() && !machine.isDetached()))) {
+        && (machine.state() == MachineState.SAVED
+            || (machine.staysOff() && !machine.isDetached()))) {
       throw VmftException.badInput(
           "%s is stopped, and only its guest reads its releases; start it first", name);
     }
     ServiceOperator operator = new ServiceOperator(registry, name, notes);
-    operator.wake(UpRequest.DETACHED, false);
+    boolean hasBooted = operator.wake(UpRequest.DETACHED, false);
     try {
       return with(
           RunningServices.of(registry, name, true, notes)
@@ -68,7 +69,7 @@ abstract class HistoryCommand extends LifecycleCommand {
           "%s is unchanged: %s".formatted(name, Names.printable(e.getMessage())),
           e);
     } finally {
-      if (machine.isOff() && !hasUpdated) {
+      if (hasBooted && !hasUpdated) {
         hasStoppedAgain = operator.stopAgain();
       }
     }

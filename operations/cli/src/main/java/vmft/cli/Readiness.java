@@ -2,12 +2,14 @@ package vmft.cli;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
 import vmft.control.ReplicaReport;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.find.FoundMachine;
 import vmft.find.Machines;
 import vmft.host.decisions.Health;
+import vmft.host.loops.Notes;
 import vmft.host.records.Blueprint;
 
 /** Waits until machines are protected and their services work, for {@code status --wait}. */
@@ -23,13 +25,16 @@ final class Readiness {
    *
    * @param name or its beginning; empty for all machines
    */
-  static Optional<String> await(TlsOptions tls, String name, Duration timeout)
+  static Optional<String> await(
+      TlsOptions tls, String name, Duration timeout, Consumer<String> progress)
       throws InterruptedException {
+    Notes notes = new Notes(System::nanoTime, progress);
     for (long end = System.nanoTime() + timeout.toNanos(); ; Thread.sleep(POLL)) {
       Optional<String> obstacle = obstacle(tls, name);
       if (obstacle.isEmpty() || System.nanoTime() - end >= 0) {
         return obstacle.map(it -> "after %d s, %s".formatted(timeout.toSeconds(), it));
       }
+      notes.onceItLasts("WAITING: " + obstacle.get());
     }
   }
 

@@ -19,6 +19,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.BootWish;
 import vmft.mail.GuestReleases;
 import vmft.mail.Releases;
+import vmft.net.Publication;
 import vmft.service.guest.Draft;
 import vmft.service.guest.Release;
 import vmft.service.guest.Version;
@@ -71,7 +72,7 @@ final class RollbackCommand extends HistoryCommand {
     Blueprint next = target.looks.of(services.blueprint());
     PortCheck.requireFree(services.registry(), services.blueprint(), next);
     Stream<String> ports =
-        Stream.of("published ports " + next.ports())
+        Stream.of("published ports " + next.ports().stream().map(Publication::port).toList())
             .filter(_ -> !next.ports().equals(services.blueprint().ports()));
     List<String> changes =
         Stream.concat(target.changes.orElse(List.of("its services")).stream(), ports).toList();
@@ -166,7 +167,8 @@ final class RollbackCommand extends HistoryCommand {
                     next.get(),
                     services.name(),
                     ArchitectureFacts.processor(services.blueprint().architecture()))
-                .version(services.state().numbers());
+                .version(services.state().numbers())
+                .returning();
         return new Target(
             entry.number(),
             new GuestReleases.Next.Sent(out -> out.write(version.tar()), true),

@@ -184,8 +184,7 @@ final class ServiceUpdate {
         if (!local) {
           up.checkAtHosts(registry.get(), settings);
         }
-        holdsMachine = machine.isOff();
-        operator().wake(settings, anew);
+        holdsMachine = operator().wake(settings, anew);
         running = RunningServices.of(registry.get(), name, true, up.notes());
       }
     });
@@ -208,7 +207,7 @@ final class ServiceUpdate {
                 ? !options.replaces() || up.service().hasFiles()
                 : !up.service().hasFiles());
     return machine.described().filter(it -> it.blueprint().hasServices()).isPresent()
-        && (machine.isOff() || machine.state() == MachineState.SAVED || anew)
+        && (machine.staysOff() || machine.state() == MachineState.SAVED || anew)
         && (up.upOptions().detaches() || place == Place.FOREGROUND)
         && !up.upOptions().isDry()
         && keepsGuest;

@@ -103,7 +103,10 @@ final class StatusCommand extends Subcommand {
     Optional<String> obstacle =
         waits
             ? Readiness.await(
-                tls, name, timeout == null ? Readiness.USUAL_TIMEOUT : timeout.duration())
+                tls,
+                name,
+                timeout == null ? Readiness.USUAL_TIMEOUT : timeout.duration(),
+                this::note)
             : Optional.empty();
     int code = show();
     if (obstacle.isPresent()) {

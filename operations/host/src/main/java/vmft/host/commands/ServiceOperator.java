@@ -296,21 +296,30 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
    *
    * @param settings what else the command changes
    * @param givesUpRun whether a machine that seems to run boots, too
+   * @return whether it has booted for this command, and not for another one that was faster
    */
-  public void wake(UpRequest settings, boolean givesUpRun)
+  public boolean wake(UpRequest settings, boolean givesUpRun)
       throws IOException, InterruptedException {
     MachineRecord machine = registry.readMachine(name);
-    if (machine.isOff() || givesUpRun) {
+    if (machine.staysOff() || givesUpRun) {
       boolean holdsBack = machine.blueprint().flatMap(BootWish::of).isPresent();
       progress.accept(
           "%s boots %s its services, to read its releases."
               .formatted(name, holdsBack ? "without" : "with"));
       String wish = BootWish.held(MachineFolder.newId()).word();
-      var _ = up(settings.with(Setting.WISH, wish).booting(Set.of()), Operator.Sources.NONE);
+      try {
+        var _ = up(settings.with(Setting.WISH, wish).booting(Set.of()), Operator.Sources.NONE);
+        return machine.staysOff();
+      } catch (VmftException e) {
+        if (!machine.staysOff() || registry.readMachine(name).staysOff()) {
+          throw e;
+        }
+      }
     } else if (machine.state() == MachineState.SAVED) {
       progress.accept("%s is saved with its memory, so it continues first.".formatted(name));
       var _ = up(settings, Operator.Sources.NONE);
     }
+    return false;
   }
 
   /** Stops a machine again that {@link #wake} has booted in vain. Returns whether it is off. */

@@ -235,6 +235,11 @@ public record MachineRecord(
     return holder instanceof Holder.Off || hasUnfinishedBoot();
   }
 
+  /** Whether it is off, or an operator has stopped it before its boot. */
+  public boolean staysOff() {
+    return isOff() || (state() == MachineState.BOOTING && isWanted(Wanted.STOPPED));
+  }
+
   // ---- copies ----------------------------------------------------------------------------------
 
   /** The copies of the disk that have everything that clients were told. */

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
@@ -22,6 +23,13 @@ public record Version(
   /** Another one than that of a running container means that the service gets a new one. */
   public String digestOf(String service) {
     return files.get(service + "/plan").replaceFirst("(?s).*\0digest=(\\w+)\0", "$1");
+  }
+
+  /** Returns this version for a rollback, which takes back no file that a service has written. */
+  public Version returning() {
+    Map<String, String> marked = new TreeMap<>(files);
+    marked.put(".returns", "");
+    return new Version(release, marked, digest, parts);
   }
 
   /** The file .machine comes last, so that the guest notices an archive that is cut short. */

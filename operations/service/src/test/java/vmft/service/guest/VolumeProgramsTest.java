@@ -119,6 +119,24 @@ final class VolumeProgramsTest {
         .isEqualTo("/both\n/both\n./both:mine ./edited:mine ./order:mine ./same:1\n");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"plain", "upper"})
+  void rollbackKeepsWhatAServiceHasWrittenAlthoughAReleaseHasBroughtTheSame(String kind)
+      throws Exception {
+    assertThat(
+            shell(
+                """
+                put old/db=seed old/code=1 new/code=2 own/code=1 own/db=orders own/upload=photo
+                cp own/db own/upload new && touch -d @9 new/*
+                merge apply %s && merge apply %1$s && mv new later && mv old new && mv later old
+                merge return %1$s; show
+                """
+                    .formatted(kind)))
+        .isEqualTo(
+            "/db\n%s./db:orders ./upload:photo\n"
+                .formatted(kind.equals("plain") ? "./code:1 " : ""));
+  }
+
   @Test
   void sumsSaveALookAtWhatIsTheSameInBothReleases() throws Exception {
     assertThat(shell(THREE_VERSIONS + "put old/tree/same=1 new/tree/same=1 own/tree/same=1"))
