@@ -59,7 +59,7 @@ final class UpOptions {
       names = "--backups",
       paramLabel = "N",
       description =
-          "Number of backups, 1 or 2 (default: as before, or 1). With 2 and five hosts, any two may fail. It can change while the machine runs.")
+          "Number of backups, 1 or 2. The default is as before, or 1. With 2 and five hosts, any two may fail. It can change while the machine runs.")
   private Integer backups;
 
   @Option(

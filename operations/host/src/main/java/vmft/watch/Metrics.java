@@ -42,7 +42,7 @@ final class Metrics {
     Metrics metrics = new Metrics();
     metrics.addMachines(machines);
     metrics.addRepairs(known);
-    metrics.addArchives(machines.stream().filter(it -> it.archiving().isPresent()).toList());
+    metrics.addArchives(machines);
     metrics.addAnswering(
         machines.stream().filter(it -> !it.isSilent() && it.last().isPresent()).toList());
     votes.ifPresent(metrics::addVotes);
@@ -73,7 +73,9 @@ final class Metrics {
     gauge(
         "vmft_archive_timestamp_seconds",
         "The moment of the machine's last archive, in seconds since 1970; 0 without one.",
-        values(machines, it -> (double) it.archiving().orElseThrow().run().last()));
+        values(
+            machines.stream().filter(it -> it.archiving().isPresent()).toList(),
+            it -> (double) it.archiving().orElseThrow().run().last()));
   }
 
   private void addRepairs(Collection<MachineHistory> machines) {

@@ -10,9 +10,14 @@ import org.junit.jupiter.api.Test;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
 import vmft.host.decisions.Health.Level;
+import vmft.host.records.ArchivePlan;
+import vmft.host.records.ArchiveRun;
+import vmft.host.records.Archiving;
+import vmft.host.records.Description;
 import vmft.host.records.Finding;
 import vmft.host.records.Holder;
 import vmft.host.records.MachineRecord;
+import vmft.host.records.Situation;
 import vmft.protocol.ReplicaState;
 import vmft.watch.MachineEvent.Kind;
 import vmft.watch.WatchPages.Page;
@@ -24,6 +29,7 @@ class ListedMachineTest {
   private static final Holder.Running ON_A = Holder.running("one", "a", Optional.empty(), true);
 
   private final MachineHistory history = new MachineHistory("kv-1");
+  private Optional<Archiving> archiving = Optional.empty();
 
   @Test
   void healthFailsWithoutAMajorityAlsoIfNoMachineIsKnown() {
@@ -44,6 +50,20 @@ class ListedMachineTest {
     assertThat(page("/health", ALL).status()).startsWith("503 ");
     assertThat(update(Level.STOPPED, new Holder.Off(List.of()))).containsExactly(Kind.STOPPED);
     assertThat(page("/health", ALL).status()).startsWith("200 ");
+  }
+
+  @Test
+  void failedArchiveRaisesAnEventAndAMetricUntilTheNextOne() {
+    update(Level.PROTECTED, ON_A);
+    ArchivePlan plan = new ArchivePlan(1, "id", "", "", 0, 60, 1, "/share");
+    archiving = Optional.of(new Archiving(plan, ArchiveRun.NONE.ended(0, 0, "it is full")));
+    assertThat(update(Level.PROTECTED, ON_A)).containsExactly(Kind.UNARCHIVED);
+    assertThat(page("/metrics", ALL).text()).contains("vmft_archive_alarm{machine=\"kv-1\"} 1.0");
+
+    archiving = Optional.of(new Archiving(plan, ArchiveRun.NONE.ended(0, 7, "")));
+    assertThat(update(Level.PROTECTED, ON_A)).containsExactly(Kind.ARCHIVED);
+    assertThat(page("/metrics", ALL).text())
+        .contains("vmft_archive_timestamp_seconds{machine=\"kv-1\"} 7.0");
   }
 
   @Test
@@ -86,13 +106,18 @@ class ListedMachineTest {
   private List<Kind> update(Level level, Holder holder) {
     Checkup checkup =
         new Checkup(
-            MachineRecord.unclaimed("kv", Optional.empty()).claimed(1, holder),
+            MachineRecord.unclaimed(
+                    "kv",
+                    archiving.map(_ ->
+                        new Description(
+                            1, Description.Wanted.RUNNING, true, Situation.blueprint(Map.of()))))
+                .claimed(1, holder),
             new Health(level, List.of()),
             Optional.of(Reports.replica("a:7200", ReplicaState.PRIMARY, 1))
                 .filter(it -> holder instanceof Holder.Running),
             Map.of(),
             Set.of(),
-            Optional.empty());
+            archiving);
     return history.update(checkup, true, 0).stream().map(MachineEvent::kind).toList();
   }
 

@@ -106,6 +106,7 @@ class WatchPagesTest {
         .containsExactlyInAnyOrder(
             "# TYPE vmft_protected gauge",
             "# TYPE vmft_answers gauge",
+            "# TYPE vmft_archive_alarm gauge",
             "# TYPE vmft_tolerated_failures gauge",
             "# TYPE vmft_damaged_blocks gauge",
             "# TYPE vmft_clients_wait gauge",
