@@ -13,6 +13,7 @@ import vmft.core.VmftException;
 import vmft.host.archive.ArchiveOperator;
 import vmft.host.archive.ArchiveSettings;
 import vmft.host.archive.Repository;
+import vmft.host.files.MachineFolder;
 import vmft.local.LocalMachine;
 
 /** A command that reads a machine's repository: the one that it names, or that the hosts know. */
@@ -36,7 +37,9 @@ abstract class RepositoryCommand extends Subcommand {
   final Optional<ArchiveSettings> settings() throws IOException, InterruptedException {
     return isLocal()
         ? ArchiveSettings.read(
-            LocalMachine.named(ListedHosts.requireName(name)).path().resolve(ArchiveSettings.FILE))
+            LocalMachine.named(ListedHosts.requireName(name))
+                .path()
+                .resolve(MachineFolder.ARCHIVE_SETTINGS))
         : ListedHosts.with(
             tls.settings(),
             it -> new ArchiveOperator(it, name, this::note).settings(it.read(name)));

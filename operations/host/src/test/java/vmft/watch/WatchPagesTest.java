@@ -82,6 +82,7 @@ class WatchPagesTest {
     assertThat(page("/metrics").lines().filter(line -> !line.startsWith("#")))
         .containsExactlyInAnyOrder(
             "vmft_tolerated_failures{machine=\"kv-\\\"<b>\"} 0.0",
+            "vmft_archive_alarm{machine=\"kv-\\\"<b>\"} 0.0",
             "vmft_protected{machine=\"kv-\\\"<b>\"} 0.0",
             "vmft_answers{machine=\"kv-\\\"<b>\"} 0.0");
   }

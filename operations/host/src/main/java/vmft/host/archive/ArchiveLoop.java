@@ -13,6 +13,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.control.Registry;
+import vmft.host.files.MachineFolder;
 import vmft.host.files.Neighbours;
 import vmft.host.records.ArchivePlan;
 import vmft.host.records.ArchiveRun;
@@ -70,7 +71,7 @@ public final class ArchiveLoop implements Runnable {
 
   private void keepSettings(Fleet known, MachineRecord seen) throws IOException {
     String name = seen.name();
-    Path file = ArchiveSettings.fileOf(registry.hosts(), name);
+    Path file = MachineFolder.archiveSettings(registry.hosts(), name);
     Optional<ArchivePlan> own = ArchiveSettings.read(file).map(ArchiveSettings::plan);
     Optional<String> wanted = known.archiving(seen).map(it -> it.plan().id());
     if (seen.description().isEmpty() || own.map(ArchivePlan::id).equals(wanted)) {

@@ -68,7 +68,8 @@ public record ArchiveOperator(Registry registry, String name, Consumer<String> p
             seconds.or(() -> old.map(ArchivePlan::seconds)).orElse(USUAL_INTERVAL.toSeconds()),
             keep.or(() -> old.map(ArchivePlan::keep)).orElse(USUAL_KEEP),
             repository.toString());
-    new ArchiveSettings(next, repository).write(ArchiveSettings.fileOf(registry.hosts(), name));
+    new ArchiveSettings(next, repository)
+        .write(MachineFolder.archiveSettings(registry.hosts(), name));
     record(next);
     awaitOtherHosts(fleet, next);
     progress.accept(

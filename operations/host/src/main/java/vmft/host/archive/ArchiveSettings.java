@@ -13,25 +13,12 @@ import vmft.host.files.Neighbours;
 import vmft.host.records.ArchivePlan;
 import vmft.host.records.HostRecord;
 import vmft.json.Json;
-import vmft.tls.Hosts;
 
 /**
  * A machine's plan with the secrets of its repository. Each host that may run the machine keeps
  * them in a private file, and fetches them from another one; the arbiter has only the plan.
  */
 public record ArchiveSettings(ArchivePlan plan, Repository repository) {
-  /** The name of that file. */
-  public static final String FILE = "archive.json";
-
-  /** The hosts of one computer share the file, which outlives them in a restore. */
-  public static Path fileOf(Hosts hosts, String machine) {
-    return hosts
-        .localFolder()
-        .map(it -> it.getParent().getParent())
-        .orElseGet(() -> MachineFolder.of(hosts, machine).path())
-        .resolve(FILE);
-  }
-
   public static Optional<ArchiveSettings> read(Path file) throws IOException {
     try {
       return parse(Files.readAllBytes(file));
@@ -48,7 +35,7 @@ public record ArchiveSettings(ArchivePlan plan, Repository repository) {
   /** Returns the settings of a plan from this host, or else from the first one that has them. */
   public static Optional<ArchiveSettings> find(
       Neighbours neighbours, String machine, ArchivePlan plan) throws IOException {
-    return read(fileOf(neighbours.hosts(), machine))
+    return read(MachineFolder.archiveSettings(neighbours.hosts(), machine))
         .filter(it -> it.plan.id().equals(plan.id()))
         .or(() ->
             neighbours.fleet().get().hosts().stream()

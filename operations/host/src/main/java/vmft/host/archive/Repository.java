@@ -100,6 +100,7 @@ public record Repository(Map<String, String> variables) {
   /** Adds an archive, unless the content fails or this process dies. */
   void add(String machine, String series, Optional<Long> release, DurableFile.Content content)
       throws IOException {
+    Instant began = Instant.now();
     String tags =
         MACHINE
             + machine
@@ -116,6 +117,10 @@ public record Repository(Map<String, String> variables) {
       content.writeTo(input);
       input.close();
       restic.finish();
+    }
+    // If a share is unmounted meanwhile, restic continues in the empty folder, and succeeds.
+    if (archivesOf(machine).stream().allMatch(it -> it.time.isBefore(began))) {
+      throw new Restic.Failed("the repository lacks the new archive");
     }
   }
 

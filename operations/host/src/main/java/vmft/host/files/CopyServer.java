@@ -25,7 +25,6 @@ import vmft.channel.netty.Responder;
 import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
 import vmft.core.Sha256;
-import vmft.host.archive.ArchiveSettings;
 import vmft.host.loops.MachineFiles.Item;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
@@ -109,7 +108,8 @@ public record CopyServer(Neighbours neighbours, Function<String, MachineFolder> 
     }
     try {
       if (order.kind() == Kind.ARCHIVE) {
-        return Files.newInputStream(ArchiveSettings.fileOf(neighbours.hosts(), name));
+        Path file = MachineFolder.archiveSettings(neighbours.hosts(), name);
+        return Files.exists(file) ? Files.newInputStream(file) : InputStream.nullInputStream();
       }
       return order.kind() == Kind.VOLUME
           ? new ByteArrayInputStream(answer(name, VolumeQuestion.from(order)))

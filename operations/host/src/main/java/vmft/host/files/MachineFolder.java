@@ -66,6 +66,8 @@ import vmft.tls.Hosts;
  * </pre>
  */
 public record MachineFolder(String host, Path path) implements MachineFiles {
+  public static final String ARCHIVE_SETTINGS = "archive.json";
+
   private static final String MACHINE = "machine-";
   private static final String COPY = "copy-";
   private static final String STORE = "store-";
@@ -89,6 +91,18 @@ public record MachineFolder(String host, Path path) implements MachineFiles {
 
   public static MachineFolder of(Hosts hosts, String machine) {
     return new MachineFolder(hosts.self(), ofHost(hosts).resolve(MACHINE + machine));
+  }
+
+  /**
+   * Returns the file with the secrets of a machine's archives. The hosts of one computer share it,
+   * and it outlives them in a restore.
+   */
+  public static Path archiveSettings(Hosts hosts, String machine) {
+    return hosts
+        .localFolder()
+        .map(it -> it.getParent().getParent())
+        .orElseGet(() -> of(hosts, machine).path())
+        .resolve(ARCHIVE_SETTINGS);
   }
 
   /** Names of the machines that have a store here, and whose replicas {@code vmft host} starts. */
