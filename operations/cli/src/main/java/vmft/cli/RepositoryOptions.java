@@ -36,6 +36,9 @@ final class RepositoryOptions {
           "The file with its password (default: $RESTIC_PASSWORD_FILE, or else $RESTIC_PASSWORD).")
   private Path passwordFile;
 
+  /** The password once it has been read, because its file may be a pipe. */
+  private String password;
+
   /** Whether the operator wants no archives. */
   boolean isNone() {
     return "none".equals(address);
@@ -57,11 +60,12 @@ final class RepositoryOptions {
         folder.matches("[a-z0-9]+:.*")
             ? folder
             : Path.of(folder).toAbsolutePath().normalize().toString());
-    variables.put(Repository.PASSWORD, password());
+    password = password == null ? readPassword() : password;
+    variables.put(Repository.PASSWORD, password);
     return Optional.of(new Repository(variables));
   }
 
-  private String password() {
+  private String readPassword() {
     return Optional.ofNullable(passwordFile)
         .or(() -> Optional.ofNullable(System.getenv("RESTIC_PASSWORD_FILE")).map(Path::of))
         .map(it -> TextFile.read(it).strip())

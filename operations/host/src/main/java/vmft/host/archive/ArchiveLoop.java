@@ -20,6 +20,7 @@ import vmft.host.records.ArchiveRun;
 import vmft.host.records.Archiving;
 import vmft.host.records.Fleet;
 import vmft.host.records.MachineRecord;
+import vmft.tls.TlsException;
 
 /** Keeps this host's {@link ArchiveSettings} current, and begins the archives that are its duty. */
 public final class ArchiveLoop implements Runnable {
@@ -59,7 +60,7 @@ public final class ArchiveLoop implements Runnable {
           try {
             keepSettings(fleet, machine);
             beginIfDue(fleet, machine);
-          } catch (IOException _) {
+          } catch (IOException | TlsException _) {
             // The next turn tries again, and an archive that stays out raises its alarm.
           }
         }

@@ -53,7 +53,6 @@ public record Archiving(ArchivePlan plan, ArchiveRun run) {
     if (run.state() != ArchiveRun.State.ENDED) {
       return !run.isUnderWay();
     }
-    // An attempt whose archive has been made, and that has only a remark, is not repeated.
     boolean isOld = Math.abs(now - run.last()) >= plan.seconds();
     long pause = run.failure().isEmpty() ? 0 : Math.min(plan.seconds(), RETRY_SECONDS);
     return isOld && Math.abs(now - run.at()) >= pause;
