@@ -486,6 +486,7 @@ class LinuxImageTest {
             "sqfstar",
             "skopeo",
             "umoci",
+            "restic",
             "fakeroot",
             "mosquitto_sub",
             "mmdebstrap",
