@@ -170,8 +170,12 @@ final class ServiceUpdate {
     hasLooked = true;
     withGuest(() -> {
       boolean anew = up.command().isGiven(UpOptions.NEW);
-      running = RunningServices.of(registry.get(), name, !anew, up.notes());
+      // The record comes first, so that a start between both looks leads to a further one.
       MachineRecord machine = registry.get().readMachine(name);
+      running = RunningServices.of(registry.get(), name, !anew, up.notes());
+      if (running.isEmpty() && !machine.staysOff()) {
+        machine = registry.get().readMachine(name); // it may have stopped meanwhile
+      }
       if (running.isEmpty() && mayWake(machine, anew)) {
         UpRequest settings =
             with(ServiceGuest.withoutPorts(isRouted(machine))).order(local).request();
