@@ -60,17 +60,9 @@ final class AcpiDevices {
   private static byte[] hostBridge(PciBus pci) {
     int bus = pci.card.bus();
     byte[] numbers = bytes(0x88, 13, 0, 2, 0x0c, 0, 0, 0, bus, 0, bus, 0, 0, 0, 1, 0);
-    int first = (int) MemoryMap.DEVICES;
-    int size = (int) (MemoryMap.FINISHER.base() - MemoryMap.DEVICES);
+    boolean hasMore = pci.functions.stream().anyMatch(it -> !MemoryMap.VIRTIO.contains(it.slot()));
     byte[] addresses =
-        little(26)
-            .put(bytes(0x87, 23, 0, 0, 0x0c, 1))
-            .putInt(0)
-            .putInt(first)
-            .putInt(first + size - 1)
-            .putInt(0)
-            .putInt(size)
-            .array();
+        join(slots(MemoryMap.VIRTIO_0), hasMore ? slots(MemoryMap.VIRTIO_8) : bytes());
     byte[][] routes =
         pci.functions.stream()
             .map(it ->
@@ -86,6 +78,20 @@ final class AcpiDevices {
         name("_BBN", number(bus)),
         name("_PRT", list(routes)),
         card(pci.card));
+  }
+
+  /** The addresses of eight slots, as a window of the bus. */
+  private static byte[] slots(MemoryMap firstSlot) {
+    int first = (int) firstSlot.base();
+    int size = MemoryMap.VIRTIO.size() * firstSlot.size();
+    return little(26)
+        .put(bytes(0x87, 23, 0, 0, 0x0c, 1))
+        .putInt(0)
+        .putInt(first)
+        .putInt(first + size - 1)
+        .putInt(0)
+        .putInt(size)
+        .array();
   }
 
   /**

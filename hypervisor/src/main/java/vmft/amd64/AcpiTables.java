@@ -91,7 +91,7 @@ final class AcpiTables {
     return bytes.toByteArray();
   }
 
-  private static byte[] part(ByteBuffer buffer, int start, int end) {
+  static byte[] part(ByteBuffer buffer, int start, int end) {
     byte[] part = new byte[end - start];
     buffer.get(start, part);
     return part;

@@ -46,7 +46,7 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
         new Devices.Wiring(
             MemoryMap.FINISHER,
             MemoryMap.UART,
-            MemoryMap.VIRTIO,
+            MemoryMap.of(parts.config().slots()),
             place -> ioApic.line(place.interrupt()));
     devices = new Devices(parts, engine.memory(), wiring);
     devices.add(MemoryMap.MAILBOX, new WakeUpMailbox(this::start));
@@ -92,6 +92,7 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
     long entry =
         GuestLoader.load(
             kernel.image(), kernel.arguments() + forCard, description(), engine.memory());
+    parts.config().uuid().ifPresent(it -> Smbios.write(it, engine.memory()));
     Amd64State state = GuestLoader.entryState(engine.count(), entry);
     harts.load(Collections.nCopies(harts.number(), state), engine::importState);
     harts.reset(true);
@@ -196,7 +197,7 @@ final class Amd64Board implements Board<Amd64State>, Amd64Bus, LocalApics.Wires 
 
   /** Whether a device answers at an address. With PCI, only the bus reaches the virtio slots. */
   private boolean answers(MemoryMap place, long address) {
-    return place.contains(address) && (pci == null || place.ordinal() >= MemoryMap.VIRTIO.size());
+    return place.contains(address) && (pci == null ? devices.at(place) != null : !place.isSlot());
   }
 
   private long read(Device device, int offset, int size) {

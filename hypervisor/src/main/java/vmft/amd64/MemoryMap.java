@@ -1,6 +1,7 @@
 package vmft.amd64;
 
 import java.util.List;
+import java.util.stream.Stream;
 import vmft.engine.MemorySnapshot;
 import vmft.machine.Place;
 import vmft.machine.VirtioSlots;
@@ -23,6 +24,15 @@ public enum MemoryMap implements Place {
   MAILBOX(0xfeb0_9000L, 0),
   UART(0, 4),
   RTC(0, 0),
+  // These exist only with PCI, and only if the machine has so many devices.
+  VIRTIO_8(0xfeb1_0000L, 8),
+  VIRTIO_9(0xfeb1_1000L, 9),
+  VIRTIO_10(0xfeb1_2000L, 10),
+  VIRTIO_11(0xfeb1_3000L, 11),
+  VIRTIO_12(0xfeb1_4000L, 12),
+  VIRTIO_13(0xfeb1_5000L, 13),
+  VIRTIO_14(0xfeb1_6000L, 14),
+  VIRTIO_15(0xfeb1_7000L, 15),
   IO_APIC(0xfec0_0000L, 0),
   LOCAL_APICS(0, 0),
   // These exist only with PCI. The power button has no state.
@@ -54,7 +64,11 @@ public enum MemoryMap implements Place {
   static final int PCI_PORT = 0xcf8;
   static final int PCI_PORTS = 8;
 
-  static final List<MemoryMap> VIRTIO = List.of(values()).subList(0, VirtioSlots.COUNT);
+  private static final List<MemoryMap> SLOTS =
+      Stream.of(values()).filter(it -> it.name().startsWith("VIRTIO")).toList();
+
+  /** The slots that every machine has. */
+  static final List<MemoryMap> VIRTIO = SLOTS.subList(0, VirtioSlots.COUNT);
 
   private final long base;
   private final int interrupt;
@@ -67,6 +81,15 @@ public enum MemoryMap implements Place {
   MemoryMap(long base, int interrupt) {
     this.base = base;
     this.interrupt = interrupt;
+  }
+
+  /** Returns the places of a machine's virtio slots. */
+  static List<MemoryMap> of(VirtioSlots slots) {
+    return SLOTS.subList(0, Math.max(VirtioSlots.COUNT, slots.devices().size()));
+  }
+
+  boolean isSlot() {
+    return SLOTS.contains(this);
   }
 
   @Override

@@ -59,9 +59,9 @@ final class PciBus implements Device {
     card = slots.pci().orElseThrow();
     busNumber = card.bus();
     int free = 0;
-    for (MemoryMap slot : MemoryMap.VIRTIO) {
+    for (MemoryMap slot : MemoryMap.of(slots)) {
       if (devices.at(slot) instanceof VirtioDevice device) {
-        boolean isCard = slot.ordinal() == slots.of(VirtioSlots.Kind.NET);
+        boolean isCard = MemoryMap.of(slots).indexOf(slot) == slots.of(VirtioSlots.Kind.NET);
         free += free + 1 == card.device() ? 2 : 1;
         functions.add(
             new Function(isCard ? card.device() : free, slot, new VirtioPci(device), newSpace()));

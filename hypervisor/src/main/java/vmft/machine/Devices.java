@@ -24,6 +24,7 @@ import vmft.device.StateWriter;
 import vmft.device.Uart;
 import vmft.device.disk.DiskImage;
 import vmft.device.disk.DiskSnapshot;
+import vmft.device.disk.Drive;
 import vmft.device.disk.ImageDisk;
 import vmft.device.disk.OverlayDisk;
 import vmft.device.disk.RemoteDisk;
@@ -95,7 +96,12 @@ public final class Devices {
         config.disk().orElse(null) instanceof RemoteDisk disk
             ? Optional.of(
                 new RemoteDisks(
-                    disk, (number, create) -> plug(slots.disks().get(number), create), outputs))
+                    disk,
+                    (bus, number, create) ->
+                        plug(
+                            bus == Drive.Bus.SCSI ? slots.of(Kind.SCSI) : slots.disks().get(number),
+                            create),
+                    outputs))
             : Optional.empty();
     imageDisk =
         config.disk().orElse(null) instanceof ImageDisk disk
@@ -122,7 +128,7 @@ public final class Devices {
 
   /** Plugs a disk into the slot after those of the configuration. */
   private void addReadOnlyDisk(DiskImage image, String sha256) {
-    if (slots.devices().size() == VirtioSlots.COUNT) {
+    if (slots.devices().size() >= VirtioSlots.COUNT) {
       throw VmftException.badInput(
           "--virtio: the guest needs a slot for its container disk; name at most %d",
           VirtioSlots.COUNT - 1);

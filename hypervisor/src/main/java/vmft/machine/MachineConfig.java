@@ -9,6 +9,8 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import vmft.device.Words;
 import vmft.device.disk.DiskConfig;
+import vmft.device.disk.Drive;
+import vmft.device.disk.Drives;
 import vmft.device.disk.RemoteDisk;
 import vmft.engine.AddressRange;
 import vmft.packet.MacAddress;
@@ -26,6 +28,7 @@ import vmft.packet.MacAddress;
  * @param restarts whether a reset starts the guest again, rather than switching the machine off
  * @param devices the names of those on the {@link PlatformBus}, in order
  * @param semihosting whether the guest may call the host by semihosting
+ * @param uuid in lower case. A machine that has one describes itself by SMBIOS
  */
 public record MachineConfig(
     int memoryMiB,
@@ -38,7 +41,8 @@ public record MachineConfig(
     int harts,
     boolean restarts,
     List<String> devices,
-    boolean semihosting) {
+    boolean semihosting,
+    Optional<String> uuid) {
 
   /** The instruction set that the guest may use. */
   public enum Cpu {
@@ -88,6 +92,9 @@ public record MachineConfig(
   public static final MacAddress DEFAULT_MAC = MacAddress.parse("52:54:00:12:34:56");
   public static final int MAX_BOOT_ARGUMENTS = 1024;
 
+  /** The pattern of a {@link #uuid}. */
+  public static final String UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
+
   public static final MachineConfig DEFAULT =
       new MachineConfig(
           DEFAULT_MEMORY_MIB,
@@ -100,7 +107,8 @@ public record MachineConfig(
           1,
           true,
           List.of(),
-          false);
+          false,
+          Optional.empty());
 
   /**
    * @throws IllegalArgumentException with a message for the user
@@ -147,12 +155,17 @@ public record MachineConfig(
       throw new IllegalArgumentException(
           "PCI: expected an amd64 guest, found one for " + cpu.architecture());
     }
-    requireSlot(VirtioSlots.Kind.DISK, disk.isPresent(), slots);
-    if (disk.orElse(null) instanceof RemoteDisk whole
-        && whole.parts().size() > slots.disks().size()) {
+    Drives drives = disk.orElse(null) instanceof RemoteDisk whole ? whole.drives() : Drives.NONE;
+    requireSlot(VirtioSlots.Kind.DISK, disk.isPresent() && drives.all().isEmpty(), slots);
+    requireSlot(VirtioSlots.Kind.SCSI, !drives.on(Drive.Bus.SCSI).isEmpty(), slots);
+    if (drives.on(Drive.Bus.VIRTIO).size() > slots.disks().size()) {
       throw new IllegalArgumentException(
           "virtio slots: expected %d for disks, found %s"
-              .formatted(whole.parts().size(), slots.text()));
+              .formatted(drives.on(Drive.Bus.VIRTIO).size(), slots.text()));
+    }
+    if (uuid.isPresent() && (!uuid.get().matches(UUID) || slots.pci().isEmpty())) {
+      throw new IllegalArgumentException(
+          "UUID: expected 32 hexadecimal digits in five groups, for a machine with PCI");
     }
     requireSlot(VirtioSlots.Kind.CONSOLE, console == Console.VIRTIO, slots);
   }
@@ -209,6 +222,10 @@ public record MachineConfig(
     return with(copy -> copy.semihosting = value);
   }
 
+  public MachineConfig withUuid(Optional<String> value) {
+    return with(copy -> copy.uuid = value);
+  }
+
   private MachineConfig with(Consumer<Copy> change) {
     Copy copy = new Copy();
     change.accept(copy);
@@ -228,6 +245,7 @@ public record MachineConfig(
     boolean restarts = restarts();
     List<String> devices = devices();
     boolean semihosting = semihosting();
+    Optional<String> uuid = uuid();
 
     MachineConfig toConfig() {
       return new MachineConfig(
@@ -241,7 +259,8 @@ public record MachineConfig(
           harts,
           restarts,
           devices,
-          semihosting);
+          semihosting,
+          uuid);
     }
   }
 
@@ -287,7 +306,8 @@ public record MachineConfig(
               values.containsKey("devices")
                   ? List.of(values.get("devices").split(" ", -1))
                   : List.of(),
-              values.containsKey("semihosting"));
+              values.containsKey("semihosting"),
+              Optional.ofNullable(values.get("uuid")));
       if (config.canonicalText().equals(canonicalText)) {
         return config;
       }
@@ -371,6 +391,7 @@ public record MachineConfig(
     if (semihosting) {
       lines.add("semihosting=on");
     }
+    uuid.ifPresent(it -> lines.add("uuid=" + it));
     disk.ifPresent(settings -> lines.add("disk=" + settings.canonicalText()));
     return String.join("\n", lines);
   }

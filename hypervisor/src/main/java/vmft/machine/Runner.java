@@ -271,11 +271,8 @@ final class Runner {
           devices.net.receive(received.frame(), received.segmentBytes());
       case LogEntry.RandomBytes random -> devices.rng.supply(random.bytes());
       case LogEntry.DiskData data ->
-          remoteDisk()
-              .awaiting(data.request())
-              .receiveData(data.request(), data.offset(), data.bytes());
-      case LogEntry.DiskDone done ->
-          remoteDisk().awaiting(done.request()).complete(done.request(), done.ok());
+          remoteDisk().receiveData(data.request(), data.offset(), data.bytes());
+      case LogEntry.DiskDone done -> remoteDisk().complete(done.request(), done.ok());
       case LogEntry.Edit edit -> edits.apply(edit);
       case LogEntry.Control control -> {
         stepEnd = Long.MAX_VALUE;

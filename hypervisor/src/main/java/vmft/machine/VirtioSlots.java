@@ -7,6 +7,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import vmft.device.Words;
+import vmft.device.disk.Drive;
+import vmft.device.disk.Drives;
 
 /**
  * The board's virtio slots, which QEMU calls {@code virtio-mmio-bus.0} to {@code .7}.
@@ -20,6 +22,7 @@ import vmft.device.Words;
  */
 public record VirtioSlots(List<Kind> devices, boolean legacy, Optional<CardName> pci) {
   public static final int COUNT = 8;
+  public static final int PCI_COUNT = 16;
   public static final String SYNTAX = "[legacy,|pci=CARD,]DEVICE[,DEVICE]...";
 
   /** The disk comes first: small kernels look for it only there. */
@@ -39,6 +42,7 @@ public record VirtioSlots(List<Kind> devices, boolean legacy, Optional<CardName>
     RNG,
     CONSOLE,
     BALLOON,
+    SCSI,
     NONE
   }
 
@@ -47,9 +51,10 @@ public record VirtioSlots(List<Kind> devices, boolean legacy, Optional<CardName>
    */
   public VirtioSlots {
     devices = List.copyOf(devices);
-    if (devices.size() > COUNT) {
+    int most = pci.isPresent() ? PCI_COUNT : COUNT;
+    if (devices.size() > most) {
       throw new IllegalArgumentException(
-          "virtio slots: expected at most " + COUNT + ", found " + devices.size());
+          "virtio slots: expected at most " + most + ", found " + devices.size());
     }
     if (legacy && pci.isPresent()) {
       throw new IllegalArgumentException("virtio slots: expected legacy or pci, found both");
@@ -83,6 +88,17 @@ public record VirtioSlots(List<Kind> devices, boolean legacy, Optional<CardName>
         .filter(i -> devices.get(i) == Kind.DISK)
         .boxed()
         .toList();
+  }
+
+  /** Returns these slots with what the drives need, in the place of the first disk's. */
+  public VirtioSlots forDrives(Drives drives) {
+    List<Kind> all = new ArrayList<>(devices);
+    all.remove(Kind.DISK);
+    all.addAll(0, Collections.nCopies(drives.on(Drive.Bus.VIRTIO).size(), Kind.DISK));
+    if (!drives.on(Drive.Bus.SCSI).isEmpty()) {
+      all.addFirst(Kind.SCSI);
+    }
+    return new VirtioSlots(all, legacy, pci);
   }
 
   /** Returns these slots, followed by this many more for disks. */

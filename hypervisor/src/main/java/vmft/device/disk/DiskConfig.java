@@ -18,10 +18,16 @@ public sealed interface DiskConfig permits ImageDisk, RemoteDisk {
 
   /** Whether {@code length} bytes from a sector on lie on the disk. Safe for any arguments. */
   default boolean contains(long sector, long length) {
+    return contains(bytes(), sector, length);
+  }
+
+  /** The same, for any disk of this size. */
+  static boolean contains(long bytes, long sector, long length) {
+    long sectors = bytes / SECTOR_BYTES;
     return sector >= 0
-        && sector <= sectors()
+        && sector <= sectors
         && length >= 0
-        && length <= (sectors() - sector) * SECTOR_BYTES;
+        && length <= (sectors - sector) * SECTOR_BYTES;
   }
 
   /**

@@ -3,8 +3,6 @@ package vmft.device.disk;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import vmft.device.Words;
 
 /**
@@ -13,22 +11,17 @@ import vmft.device.Words;
  * @param use how the two replicas share the work
  * @param identity distinguishes the disk from others, for users and the pairing handshake; no
  *     blanks
- * @param parts that the guest sees as disks of their own, one after the other; empty for one disk
+ * @param drives what the guest sees of it; none for one virtio disk
  */
-public record RemoteDisk(Use use, long bytes, boolean writable, String identity, List<Part> parts)
+public record RemoteDisk(Use use, long bytes, boolean writable, String identity, Drives drives)
     implements DiskConfig {
   static final String PREFIX = "remote ";
 
   private static final Pattern TEXT =
-      Pattern.compile(
-          "remote (\\S+) bytes:(\\d{1,18}) (rw|ro) identity:(\\S+)((?: part:\\d{1,18}r[wo]){0,8})");
-  private static final Pattern PART = Pattern.compile(" part:(\\d+)(r[wo])");
-
-  /** One of several disks of a guest. */
-  public record Part(long bytes, boolean writable) {}
+      Pattern.compile("remote (\\S+) bytes:(\\d{1,18}) (rw|ro) identity:(\\S+) ?(.*)");
 
   public RemoteDisk(Use use, long bytes, boolean writable, String identity) {
-    this(use, bytes, writable, identity, List.of());
+    this(use, bytes, writable, identity, Drives.NONE);
   }
 
   /** Which replica reads and writes. */
@@ -49,28 +42,34 @@ public record RemoteDisk(Use use, long bytes, boolean writable, String identity,
       throw new IllegalArgumentException(
           "disk: expected a size that is a multiple of 512 bytes, found " + bytes);
     }
-    parts = List.copyOf(parts);
-    if (!parts.isEmpty()
-        && (parts.stream().mapToLong(Part::bytes).sum() != bytes
-            || parts.stream()
-                .anyMatch(it -> it.bytes < SECTOR_BYTES || it.bytes % SECTOR_BYTES != 0))) {
+    if (!drives.all().isEmpty() && drives.bytes() != bytes) {
       throw new IllegalArgumentException(
-          "disks: expected sizes that are multiples of 512 bytes, found "
-              + parts.stream().map(Part::bytes).toList());
+          "disks: expected %d bytes in all, found %d".formatted(drives.bytes(), bytes));
     }
     if (!identity.matches("\\S+")) {
       throw new IllegalArgumentException("disk: expected a name without blanks, found " + identity);
     }
   }
 
+  /** Returns this disk, divided for its guest. */
+  public RemoteDisk with(Drives parts) {
+    return new RemoteDisk(use, bytes, writable, identity, parts);
+  }
+
   /** The disks as the guest sees them. */
-  public List<RemoteDisk> forGuest() {
-    return parts.isEmpty()
-        ? List.of(this)
-        : IntStream.range(0, parts.size())
-            .mapToObj(i ->
-                new RemoteDisk(use, parts.get(i).bytes, parts.get(i).writable, i + "-" + identity))
-            .toList();
+  public List<Drive> forGuest() {
+    Drives seen =
+        drives.all().isEmpty()
+            ? drives.plus(Drive.UNNAMED, Drive.Bus.VIRTIO, writable, Drive.Labels.NONE, bytes)
+            : drives;
+    return seen.all();
+  }
+
+  /** What a virtio disk of {@link #forGuest} gives as its serial. */
+  public String serialOf(Drive drive) {
+    return drive.name().equals(Drive.UNNAMED)
+        ? "vmft-" + (drives.all().isEmpty() ? "" : drives.all().indexOf(drive) + "-") + identity
+        : drive.labels().serial();
   }
 
   @Override
@@ -78,9 +77,7 @@ public record RemoteDisk(Use use, long bytes, boolean writable, String identity,
     return String.format(
             "%s%s bytes:%d %s identity:%s",
             PREFIX, Words.of(use), bytes, writable ? "rw" : "ro", identity)
-        + parts.stream()
-            .map(it -> " part:" + it.bytes + (it.writable ? "rw" : "ro"))
-            .collect(Collectors.joining());
+        + (drives.all().isEmpty() ? "" : " " + drives.text());
   }
 
   /**
@@ -97,9 +94,6 @@ public record RemoteDisk(Use use, long bytes, boolean writable, String identity,
         Long.parseLong(match.group(2)),
         match.group(3).equals("rw"),
         match.group(4),
-        PART.matcher(match.group(5))
-            .results()
-            .map(it -> new Part(Long.parseLong(it.group(1)), it.group(2).equals("rw")))
-            .toList());
+        Drives.parse(match.group(5)));
   }
 }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import vmft.device.StateWriter;
 import vmft.device.disk.DiskConfig;
 import vmft.device.virtio.Virtqueue.Chain;
 import vmft.engine.GuestMemory;
@@ -30,7 +31,7 @@ public abstract class VirtioBlock extends VirtioDevice {
    * The most segments of a request, which is enough for half a megabyte in single pages. Linux sets
    * aside memory for each segment.
    */
-  private static final int MAX_SEGMENTS = 126;
+  static final int MAX_SEGMENTS = 126;
 
   private static final int ID_BYTES = 20;
 
@@ -120,7 +121,7 @@ public abstract class VirtioBlock extends VirtioDevice {
    *
    * @param sector of the first byte; any value is possible
    */
-  record Request(Chain chain, int type, long sector) {
+  record Request(Chain chain, int type, long sector) implements RemoteRequests.Job {
     static final int HEADER_BYTES = 16;
 
     /** Larger transfers are carried out in parts, to limit the host memory for one request. */
@@ -135,8 +136,15 @@ public abstract class VirtioBlock extends VirtioDevice {
     }
 
     /** Bytes to transfer from or to the disk. */
-    long dataBytes() {
+    @Override
+    public long dataBytes() {
       return type == IN ? writableBytes() : readableBytes();
+    }
+
+    @Override
+    public void save(StateWriter out) {
+      out.putInt(type).putLong(sector);
+      chain.save(out);
     }
 
     /** The disk sector at an offset into the data. */

@@ -2,6 +2,7 @@ package vmft.device.virtio;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -75,9 +76,21 @@ public abstract class VirtioDevice implements Device {
    */
   static final int MAX_WORK_PER_STOP = 4 << 20;
 
-  /** The names of the kinds of devices, indexed by device ID. */
-  private static final List<String> NAMES =
-      List.of("slot", "network card", "disk", "console", "entropy source", "balloon");
+  /** The names of the kinds of devices, by device ID. */
+  private static final Map<Integer, String> NAMES =
+      Map.of(
+          1,
+          "network card",
+          2,
+          "disk",
+          3,
+          "console",
+          4,
+          "entropy source",
+          5,
+          "balloon",
+          8,
+          "SCSI controller");
 
   /**
    * What a device is plugged into.

@@ -59,7 +59,12 @@ public record VirtioPci(VirtioDevice device) {
   /** The configuration space, without the address of the window and the number of the interrupt. */
   public ByteBuffer configurationSpace() {
     int kind = (int) device.readBack(VirtioDevice.DEVICE_ID);
-    int pciClass = kind == 1 ? 0x0200 : kind == 2 ? 0x0100 : 0x00ff; // Ethernet, storage, other
+    int pciClass =
+        switch (kind) {
+          case 1 -> 0x0200; // Ethernet
+          case 2, VirtioScsi.DEVICE -> 0x0100; // storage
+          default -> 0x00ff;
+        };
     int hasCapabilities = 1 << 4;
     ByteBuffer space = ByteBuffer.allocate(SPACE_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     space.putShort(0, (short) VENDOR).putShort(2, (short) (FIRST_MODERN_DEVICE + kind));

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import vmft.device.Device;
 import vmft.device.StateWriter;
 import vmft.engine.GuestMemory;
@@ -391,6 +392,31 @@ final class Virtqueue {
           offset,
           length,
           (address, at, count) -> memory.write(address, data, from + at, count));
+    }
+
+    boolean liesIn(GuestMemory memory) {
+      return Stream.concat(readable.stream(), writable.stream())
+          .allMatch(buffer -> memory.contains(buffer.address(), buffer.length()));
+    }
+
+    void save(StateWriter out) {
+      out.putInt(head);
+      for (List<Buffer> buffers : List.of(readable, writable)) {
+        out.putInt(buffers.size());
+        buffers.forEach(buffer -> out.putLong(buffer.address()).putInt(buffer.length()));
+      }
+    }
+
+    static Chain restore(ByteBuffer in) {
+      return new Chain(in.getInt(), restoreBuffers(in), restoreBuffers(in));
+    }
+
+    private static List<Buffer> restoreBuffers(ByteBuffer in) {
+      List<Buffer> buffers = new ArrayList<>();
+      for (int left = in.getInt(); left > 0; left--) {
+        buffers.add(new Buffer(in.getLong(), in.getInt()));
+      }
+      return buffers;
     }
 
     private interface Part {

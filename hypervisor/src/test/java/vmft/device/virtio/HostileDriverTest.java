@@ -71,7 +71,7 @@ class HostileDriverTest {
         }
         case REMOTE_BLOCK -> {
           VirtioRemoteDisk disk =
-              new VirtioRemoteDisk(
+              RemoteDevices.block(
                   new Slot(this::line, driver.dma, false),
                   new RemoteDisk(RemoteDisk.Use.SHARED, 1 << 20, true, "test"),
                   (what, data) -> output(data));
@@ -110,13 +110,14 @@ class HostileDriverTest {
     }
 
     private static void answer(VirtioRemoteDisk disk, Random inputs) {
-      List<DiskRequest> asked = disk.outstanding();
+      List<DiskRequest> asked = disk.requests.outstanding();
       if (!asked.isEmpty()) {
         DiskRequest request = asked.get(inputs.nextInt(asked.size()));
         if (request.operation() == DiskRequest.Operation.READ) {
-          disk.receiveData(request.number(), 0, new byte[Math.min(request.length(), 4096)]);
+          disk.requests.receiveData(
+              request.number(), 0, new byte[Math.min(request.length(), 4096)]);
         }
-        disk.complete(request.number(), inputs.nextInt(4) > 0);
+        disk.requests.complete(request.number(), inputs.nextInt(4) > 0);
       }
     }
 

@@ -257,7 +257,7 @@ class UnusualDriverTest {
           case CONSOLE -> new VirtioConsole(slot, (what, data) -> outputs.add(data));
           case RNG -> new VirtioRng(slot);
           case IMAGE_DISK -> new VirtioImageDisk(slot, image.copyOnWrite());
-          case REMOTE_DISK -> new VirtioRemoteDisk(slot, remote, (what, data) -> {});
+          case REMOTE_DISK -> RemoteDevices.block(slot, remote, (what, data) -> {});
         };
     driver.drive(device);
     driver.features = FakeDriver.INDIRECT_DESCRIPTORS | features;
@@ -293,15 +293,16 @@ class UnusualDriverTest {
 
   /** Plays the server of a remote disk, which answers in any order. */
   private void answerAll(byte[] content, Random random) {
-    while (device instanceof VirtioRemoteDisk disk && !disk.outstanding().isEmpty()) {
-      DiskRequest request = disk.outstanding().get(random.nextInt(disk.outstanding().size()));
+    while (device instanceof VirtioRemoteDisk disk && !disk.requests.outstanding().isEmpty()) {
+      DiskRequest request =
+          disk.requests.outstanding().get(random.nextInt(disk.requests.outstanding().size()));
       int at = (int) request.offset();
       if (request.operation() == DiskRequest.Operation.READ) {
-        disk.receiveData(
+        disk.requests.receiveData(
             request.number(), 0, Arrays.copyOfRange(content, at, at + request.length()));
       }
       System.arraycopy(request.data(), 0, content, at, request.data().length);
-      disk.complete(request.number(), true);
+      disk.requests.complete(request.number(), true);
     }
   }
 

@@ -19,6 +19,7 @@ import vmft.device.StateWriter;
 import vmft.device.disk.DiskConfig;
 import vmft.device.disk.DiskRequest;
 import vmft.device.disk.DiskRequest.Operation;
+import vmft.device.disk.Drives;
 import vmft.device.disk.RemoteDisk;
 import vmft.device.disk.RemoteDisk.Use;
 import vmft.device.virtio.VirtioDevice.Slot;
@@ -61,7 +62,7 @@ class VirtioRemoteDiskTest {
   }
 
   private VirtioRemoteDisk newBlock(int bytes, boolean writable) {
-    return new VirtioRemoteDisk(
+    return RemoteDevices.block(
         new Slot(high -> line = high, driver.dma, false),
         new RemoteDisk(Use.SHARED, bytes, writable, "test"),
         this::produce);
@@ -84,14 +85,14 @@ class VirtioRemoteDiskTest {
 
   @Test
   void secondDiskLiesBehindTheFirstAndEndsWhereItDoes() {
-    List<RemoteDisk.Part> parts =
-        List.of(new RemoteDisk.Part(8 * SECTOR, false), new RemoteDisk.Part(4 * SECTOR, true));
+    Drives parts = Drives.parse("part:4096ro part:2048rw");
     RemoteDisk whole = new RemoteDisk(Use.SHARED, 12 * SECTOR, true, "test", parts);
     driver = new FakeDriver();
     RemoteDisks disks =
         new RemoteDisks(
             whole,
-            (number, create) -> block = create.apply(new Slot(high -> {}, driver.dma, false)),
+            (_, _, create) ->
+                block = (VirtioRemoteDisk) create.apply(new Slot(high -> {}, driver.dma, false)),
             this::produce);
     driver.drive(block);
     driver.start(1);
@@ -104,7 +105,6 @@ class VirtioRemoteDiskTest {
         .singleElement()
         .extracting(DiskRequest::offset)
         .isEqualTo(11L * SECTOR);
-    assertThat(disks.awaiting(0)).isSameAs(block);
     assertThat(status(SECOND)).isEqualTo(IO_ERROR);
     assertThat(DiskConfig.parse(whole.canonicalText())).isEqualTo(whole);
   }
@@ -114,19 +114,19 @@ class VirtioRemoteDiskTest {
     ask(0, VirtioBlock.IN, 3, 2 * SECTOR);
     assertThat(outputs).isEmpty();
     assertThat(driver.usedIndex(0)).isZero();
-    DiskRequest asked = block.outstanding().get(0);
+    DiskRequest asked = block.requests.outstanding().get(0);
     assertThat(asked.operation()).isEqualTo(Operation.READ);
     assertThat(asked.offset()).isEqualTo(3 * SECTOR);
     assertThat(asked.length()).isEqualTo(2 * SECTOR);
-    block.receiveData(0, 0, filled(SECTOR, 7));
+    block.requests.receiveData(0, 0, filled(SECTOR, 7));
     assertThat(line).as("interrupt with half of the data").isFalse();
-    block.receiveData(0, SECTOR, filled(SECTOR, 8));
-    block.complete(0, true);
+    block.requests.receiveData(0, SECTOR, filled(SECTOR, 8));
+    block.requests.complete(0, true);
     assertThat(dataInRam(0, 2 * SECTOR)).startsWith(7).endsWith(8);
     assertThat(status(0)).isEqualTo(OK);
     assertThat(driver.usedLength(0, 0)).isEqualTo(2 * SECTOR + 1);
     assertThat(line).isTrue();
-    assertThat(block.outstanding()).isEmpty();
+    assertThat(block.requests.outstanding()).isEmpty();
   }
 
   @Test
@@ -139,7 +139,7 @@ class VirtioRemoteDiskTest {
     assertThat(outputs.get(0).offset()).isEqualTo(9 * SECTOR);
     assertThat(outputs.get(0).data()).containsOnly(5);
     assertThat(status(0)).isEqualTo(UNTOUCHED);
-    block.complete(0, true);
+    block.requests.complete(0, true);
     assertThat(status(0)).isEqualTo(OK);
     assertThat(driver.usedLength(0, 0)).isEqualTo(1);
   }
@@ -149,12 +149,12 @@ class VirtioRemoteDiskTest {
     driver.features = 0;
     driver.start(1);
     ask(0, VirtioBlock.OUT, 9, SECTOR);
-    block.complete(0, true);
+    block.requests.complete(0, true);
     assertThat(status(0)).isEqualTo(UNTOUCHED);
-    assertThat(block.outstanding())
+    assertThat(block.requests.outstanding())
         .extracting(DiskRequest::operation)
         .containsExactly(Operation.FLUSH);
-    block.complete(1, true);
+    block.requests.complete(1, true);
     assertThat(status(0)).isEqualTo(OK);
     assertThat(driver.usedLength(0, 0)).isEqualTo(1);
   }
@@ -172,11 +172,11 @@ class VirtioRemoteDiskTest {
     ask(0, VirtioBlock.IN, 0, length);
     for (int number = 0; number < 3; number++) {
       assertThat(driver.usedIndex(0)).isZero();
-      DiskRequest asked = block.outstanding().get(0);
+      DiskRequest asked = block.requests.outstanding().get(0);
       assertThat(asked.offset()).isEqualTo((long) number * part);
       assertThat(asked.length()).isEqualTo(number == 2 ? SECTOR : part);
-      block.receiveData(number, 0, filled(asked.length(), number + 1));
-      block.complete(number, true);
+      block.requests.receiveData(number, 0, filled(asked.length(), number + 1));
+      block.requests.complete(number, true);
     }
     byte[] data = dataInRam(0, length);
     assertThat(List.of(data[0], data[part - 1], data[part], data[2 * part - 1], data[2 * part]))
@@ -185,15 +185,15 @@ class VirtioRemoteDiskTest {
     assertThat(driver.usedLength(0, 0)).isEqualTo(length + 1);
 
     ask(0, VirtioBlock.OUT, 0, length);
-    block.complete(3, true);
+    block.requests.complete(3, true);
     assertThat(outputs).extracting(DiskRequest::offset).containsExactly(0L, (long) part);
     assertThat(outputs.get(1).data()[0]).isEqualTo((byte) 2);
-    block.complete(4, false);
+    block.requests.complete(4, false);
     assertThat(status(0)).as("a part has failed").isEqualTo(IO_ERROR);
-    assertThat(block.outstanding()).isEmpty();
+    assertThat(block.requests.outstanding()).isEmpty();
 
     ask(0, VirtioBlock.IN, 0, length);
-    block.complete(5, true);
+    block.requests.complete(5, true);
     RoundTrip.check(block, newBlock(length, true), 0x100, 4);
   }
 
@@ -201,15 +201,17 @@ class VirtioRemoteDiskTest {
   void completesRequestsOutOfOrder() {
     ask(0, VirtioBlock.IN, 0, SECTOR);
     ask(3, VirtioBlock.FLUSH, 0, 0);
-    assertThat(block.outstanding()).extracting(DiskRequest::number).containsExactly(0L, 1L);
-    block.complete(1, true);
+    assertThat(block.requests.outstanding())
+        .extracting(DiskRequest::number)
+        .containsExactly(0L, 1L);
+    block.requests.complete(1, true);
     assertThat(driver.usedHead(0, 0)).isEqualTo(3);
-    assertThat(block.outstanding()).extracting(DiskRequest::number).containsExactly(0L);
-    block.complete(0, false);
+    assertThat(block.requests.outstanding()).extracting(DiskRequest::number).containsExactly(0L);
+    block.requests.complete(0, false);
     assertThat(driver.usedHead(0, 1)).isZero();
     assertThat(status(0)).isEqualTo(IO_ERROR);
     assertThat(dataInRam(0, SECTOR)).containsOnly(UNTOUCHED);
-    assertThat(block.requestsMade()).isEqualTo(2);
+    assertThat(block.requests.outstanding()).isEmpty();
   }
 
   @Test
@@ -236,7 +238,7 @@ class VirtioRemoteDiskTest {
     ask(0, VirtioBlock.OUT, SECTORS, SECTOR);
     assertThat(status(0)).isEqualTo(IO_ERROR);
     assertThat(outputs).isEmpty();
-    assertThat(block.outstanding()).isEmpty();
+    assertThat(block.requests.outstanding()).isEmpty();
   }
 
   @Test
@@ -258,12 +260,12 @@ class VirtioRemoteDiskTest {
     driver.setAvailableIndex(0, 0);
     fillBuffers();
     ask(3, VirtioBlock.OUT, 2, SECTOR);
-    assertThat(block.outstanding()).as("the old one alone").hasSize(1);
-    block.complete(0, true);
+    assertThat(block.requests.outstanding()).as("the old one alone").hasSize(1);
+    block.requests.complete(0, true);
     assertThat(status(0)).as("status of the old one").isEqualTo(UNTOUCHED);
     assertThat(driver.usedIndex(0)).isZero();
-    assertThat(block.outstanding()).extracting(DiskRequest::number).containsExactly(1L);
-    block.complete(1, true);
+    assertThat(block.requests.outstanding()).extracting(DiskRequest::number).containsExactly(1L);
+    block.requests.complete(1, true);
     assertThat(driver.usedHead(0, 0)).isEqualTo(3);
     assertThat(status(SECOND)).isEqualTo(OK);
   }
@@ -272,23 +274,25 @@ class VirtioRemoteDiskTest {
   void dropsDataForRequestsFromBeforeReset() {
     ask(0, VirtioBlock.IN, 0, SECTOR);
     block.write(VirtioDevice.STATUS, 4, 0);
-    block.receiveData(0, 0, filled(SECTOR, 9));
-    block.complete(0, true);
+    block.requests.receiveData(0, 0, filled(SECTOR, 9));
+    block.requests.complete(0, true);
     assertThat(dataInRam(0, SECTOR)).containsOnly(UNTOUCHED);
-    assertThat(block.outstanding()).isEmpty();
+    assertThat(block.requests.outstanding()).isEmpty();
   }
 
   @Test
   void rejectsUnexpectedAnswers() {
-    assertThatThrownBy(() -> block.complete(0, true)).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> block.requests.complete(0, true))
+        .isInstanceOf(IllegalStateException.class);
     ask(0, VirtioBlock.IN, 0, SECTOR);
     for (int offset : new int[] {-1, 1, SECTOR, Integer.MAX_VALUE, Integer.MIN_VALUE}) {
-      assertThatThrownBy(() -> block.receiveData(0, offset, new byte[SECTOR]))
+      assertThatThrownBy(() -> block.requests.receiveData(0, offset, new byte[SECTOR]))
           .as("offset %d", offset)
           .isInstanceOf(IllegalStateException.class);
     }
-    block.complete(0, true);
-    assertThatThrownBy(() -> block.complete(0, true)).isInstanceOf(IllegalStateException.class);
+    block.requests.complete(0, true);
+    assertThatThrownBy(() -> block.requests.complete(0, true))
+        .isInstanceOf(IllegalStateException.class);
   }
 
   @Test
@@ -304,11 +308,11 @@ class VirtioRemoteDiskTest {
       }
       driver.kick(0);
     }
-    assertThat(block.outstanding()).hasSize(128);
+    assertThat(block.requests.outstanding()).hasSize(128);
     int served = driver.usedIndex(0);
-    block.complete(5, true);
+    block.requests.complete(5, true);
     assertThat(driver.usedIndex(0)).isEqualTo(served + 1);
-    assertThat(block.outstanding()).as("one out, one in").hasSize(128);
+    assertThat(block.requests.outstanding()).as("one out, one in").hasSize(128);
   }
 
   @Test

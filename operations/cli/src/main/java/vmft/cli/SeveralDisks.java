@@ -9,6 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import vmft.core.VmftException;
 import vmft.device.disk.DiskConfig;
+import vmft.device.disk.Drive;
+import vmft.device.disk.Drives;
 import vmft.device.disk.RemoteDisk;
 import vmft.nbd.NbdUri;
 import vmft.nbd.store.BlockStore;
@@ -31,8 +33,12 @@ record SeveralDisks(RemoteDisk config, BlockStore store) {
     try {
       arguments.forEach(argument -> files.add(openOne(argument)));
       BlockStore store = new JoinedStore(files);
-      List<RemoteDisk.Part> parts =
-          files.stream().map(it -> new RemoteDisk.Part(it.bytes(), !it.readOnly())).toList();
+      Drives parts = Drives.NONE;
+      for (BlockStore file : files) {
+        parts =
+            parts.plus(
+                Drive.UNNAMED, Drive.Bus.VIRTIO, !file.readOnly(), Drive.Labels.NONE, file.bytes());
+      }
       return new SeveralDisks(
           new RemoteDisk(RemoteDisk.Use.SHARED, store.bytes(), !store.readOnly(), "files", parts),
           store);
