@@ -57,8 +57,9 @@ public final class Watchdog {
 
   private static final long STABLE_SECONDS = 600;
 
+  /** Older kernels keep the line breaks of the message, and so begin further lines. */
   private static final Pattern PANIC =
-      Pattern.compile("---\\[ end Kernel panic - not syncing: (.*) ]---$");
+      Pattern.compile("---\\[ end Kernel panic - not syncing: (.*?)(\n.*){0,3} ]---$");
 
   /** The last six bytes of that line, "]---" and the line's end. */
   private static final long PANIC_END = 0x5d2d2d2d0d0aL;

@@ -87,6 +87,17 @@ class WatchdogTest implements Watchdog.Guest, Watchdog.Listener {
   }
 
   @Test
+  void panicOfAnOlderKernelEndsInASecondLine() {
+    print(
+        "[ 9.1] ---[ end Kernel panic - not syncing: Attempted to kill init!\r\n[ 9.1]  ]---\r\n");
+    pass(3);
+
+    assertThat(deaths)
+        .map(Watchdog.Death::cause)
+        .containsExactly("its kernel has panicked: Attempted to kill init!");
+  }
+
+  @Test
   void replicaThatTakesOverFindsAnEarlierPanicAlthoughClientsKeepTrying() {
     console.append(PANIC);
     for (int segment = 0; segment < 30; segment++) {

@@ -1,6 +1,9 @@
 package vmft.net.gateway;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -22,6 +25,7 @@ public final class Dhcp {
       Ipv4Address server,
       List<Ipv4Address> routers,
       List<Ipv4Address> nameServers,
+      List<String> searchDomains,
       int mtu) {
     /** That behind published ports. */
     public static final Lease OF_GATEWAY =
@@ -31,6 +35,7 @@ public final class Dhcp {
             GatewayPort.GATEWAY,
             List.of(GatewayPort.GATEWAY),
             List.of(GatewayPort.NAMESERVER),
+            List.of(), // the gateway's name server tries them
             GatewayPort.MTU);
   }
 
@@ -41,7 +46,12 @@ public final class Dhcp {
   private static final int HARDWARE_ADDRESS_END = 44;
   private static final int COOKIE_OFFSET = 236;
   private static final int COOKIE = 0x6382_5363;
-  private static final int REPLY_BYTES = 300;
+  private static final int MIN_REPLY_BYTES = 300;
+
+  /** What every client takes. */
+  private static final int MAX_REPLY_BYTES = 548;
+
+  private static final int MAX_DOMAINS_BYTES = 255;
   private static final byte BOOT_REQUEST = 1;
   private static final byte BOOT_REPLY = 2;
 
@@ -55,6 +65,7 @@ public final class Dhcp {
   private static final byte LEASE_SECONDS = 51;
   private static final byte TYPE = 53;
   private static final byte SERVER = 54;
+  private static final byte SEARCH_DOMAINS = 119;
   private static final byte END = -1;
 
   // Types
@@ -78,7 +89,7 @@ public final class Dhcp {
       return Optional.empty();
     }
     boolean granted = type == DISCOVER || option(request, REQUESTED_ADDRESS).orElse(guest) == guest;
-    ByteBuffer out = ByteBuffer.allocate(REPLY_BYTES).put(request, 0, HARDWARE_ADDRESS_END);
+    ByteBuffer out = ByteBuffer.allocate(MAX_REPLY_BYTES).put(request, 0, HARDWARE_ADDRESS_END);
     out.put(0, BOOT_REPLY).position(COOKIE_OFFSET).putInt(COOKIE);
     out.put(TYPE).put((byte) 1).put((byte) (type == DISCOVER ? OFFER : granted ? ACK : NAK));
     put(out, SERVER, server);
@@ -88,11 +99,14 @@ public final class Dhcp {
       put(out, NETMASK, lease.netmask.bits());
       put(out, ROUTER, lease.routers);
       put(out, NAME_SERVER, lease.nameServers);
+      putDomains(out, lease.searchDomains);
       if (lease.mtu != GatewayPort.MTU) {
         out.put(MTU).put((byte) Short.BYTES).putShort((short) lease.mtu);
       }
     }
-    UdpDatagram reply = new UdpDatagram(SERVER_PORT, CLIENT_PORT, out.put(END).array());
+    int length = Math.max(MIN_REPLY_BYTES, out.put(END).position());
+    byte[] message = Arrays.copyOf(out.array(), length);
+    UdpDatagram reply = new UdpDatagram(SERVER_PORT, CLIENT_PORT, message);
     return Optional.of(reply.toPacket(lease.server, Ipv4Address.BROADCAST));
   }
 
@@ -104,6 +118,22 @@ public final class Dhcp {
     if (!addresses.isEmpty()) {
       out.put(option).put((byte) (addresses.size() * Integer.BYTES));
       addresses.forEach(it -> out.putInt(it.bits()));
+    }
+  }
+
+  /** Puts as many as fit into one option, as DNS writes names (RFC 3397). */
+  private static void putDomains(ByteBuffer out, List<String> domains) {
+    ByteBuffer names = ByteBuffer.allocate(MAX_DOMAINS_BYTES);
+    for (String domain : domains) {
+      if (domain.matches("([^.]{1,63}(\\.|$))+") && domain.length() + 2 <= names.remaining()) {
+        for (String label : domain.replaceFirst("\\.$", "").split("\\.", -1)) {
+          names.put((byte) label.length()).put(label.getBytes(US_ASCII));
+        }
+        names.put((byte) 0);
+      }
+    }
+    if (names.position() > 0) {
+      out.put(SEARCH_DOMAINS).put((byte) names.position()).put(names.flip());
     }
   }
 

@@ -70,14 +70,15 @@ public final class GuestAddress {
    *
    * @param guest takes frames for the machine
    */
-  public static Optional<GuestAddress> in(Lan lan, Consumer<byte[]> guest) {
+  public static Optional<GuestAddress> in(
+      Lan lan, List<String> searchDomains, Consumer<byte[]> guest) {
     return lan.subnets().stream()
         .filter(it -> !it.address().isIpv6())
         .findFirst()
-        .map(it -> new GuestAddress(leaseOf(it, lan), guest));
+        .map(it -> new GuestAddress(leaseOf(it, lan, searchDomains), guest));
   }
 
-  private static Dhcp.Lease leaseOf(Subnet own, Lan lan) {
+  private static Dhcp.Lease leaseOf(Subnet own, Lan lan, List<String> searchDomains) {
     List<Ipv4Address> routers = first(1, lan.routers());
     return new Dhcp.Lease(
         Ipv4Address.parse(own.address().toString()),
@@ -85,6 +86,7 @@ public final class GuestAddress {
         routers.isEmpty() ? LINK_LOCAL : routers.get(0),
         routers,
         first(MAX_NAME_SERVERS, lan.nameServers()),
+        searchDomains,
         lan.mtu());
   }
 

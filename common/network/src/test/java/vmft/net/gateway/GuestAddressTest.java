@@ -26,7 +26,10 @@ class GuestAddressTest {
 
   private final List<byte[]> answers = new ArrayList<>();
   private final GuestAddress address =
-      GuestAddress.in(Lan.parse("192.168.1.50/22;192.168.1.1;9.9.9.9;1500"), answers::add)
+      GuestAddress.in(
+              Lan.parse("192.168.1.50/22;192.168.1.1;9.9.9.9;1500"),
+              List.of("lan.example.", "b"),
+              answers::add)
           .orElseThrow();
 
   private static byte[] announcement(String sender) {
@@ -42,7 +45,8 @@ class GuestAddressTest {
         .extracting(HexFormat.of()::formatHex)
         .asString()
         .startsWith("525400abcdef")
-        .contains("c0a80132", "0104fffffc00", "0304c0a80101", "060409090909");
+        .contains("c0a80132", "0104fffffc00", "0304c0a80101", "060409090909")
+        .contains("7710036c616e076578616d706c6500016200");
     assertThat(GuestAddress.behindGateways(answers::add).takes(DISCOVER))
         .as("a gateway answers")
         .isFalse();

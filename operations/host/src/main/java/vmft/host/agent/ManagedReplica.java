@@ -34,6 +34,7 @@ import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
 import vmft.host.records.Obstacle;
 import vmft.host.records.Reach;
+import vmft.host.records.SearchDomains;
 import vmft.host.records.Setting;
 import vmft.linux.LateProfiling;
 import vmft.log.LogEntry;
@@ -249,7 +250,9 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
     Optional<GuestAddress> address =
         services.published()
             ? Optional.of(GuestAddress.behindGateways(input::fromHost))
-            : blueprint.lan().flatMap(it -> GuestAddress.in(it, input::fromHost));
+            : blueprint
+                .lan()
+                .flatMap(it -> GuestAddress.in(it, SearchDomains.of(blueprint), input::fromHost));
     return plugIn(services, input, settings).expecting(address.filter(it -> blueprint.bootsDisk()));
   }
 

@@ -39,6 +39,8 @@ final class Keys {
     ignore("mac_address", "only the machine has a network card");
     ignore("external_links", "the machine has only the services of this file");
     ignore("pull_refresh_after", "each 'up' asks the registry");
+    refuse("pre_start", "vmft lacks it, but runs a service before others with depends_on");
+    refuse("umask", "vmft lacks it, but the command can set it");
     refuse("gpus", "the machine has no device of its hosts");
     refuse("use_api_socket", "the machine has no Docker");
     refuse("models provider", "it needs a plugin of Docker on the host");
