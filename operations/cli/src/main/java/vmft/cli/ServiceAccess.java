@@ -41,7 +41,7 @@ record ServiceAccess(String name, String service, boolean outside, Machines mach
   }
 
   int with(Action action) throws InterruptedException {
-    FoundMachine machine = machines.findExact(name);
+    FoundMachine machine = machines.findAfterTakeover(name);
     machine
         .checkup()
         .filter(it -> it.health().level() == Health.Level.PAUSED)

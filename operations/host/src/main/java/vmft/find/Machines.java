@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -46,6 +47,9 @@ public record Machines(
     Function<LocalMachine, TlsSettings> tlsOf,
     BiFunction<Hosts, TlsSettings, Registry> connect,
     Consumer<String> notes) {
+  private static final Duration TAKEOVER_PATIENCE = Duration.ofSeconds(30);
+  private static final Duration POLL = Duration.ofMillis(200);
+
   /** Timeout for a replica's report. It takes milliseconds, unless the process is frozen. */
   public static final Duration PATIENCE = Duration.ofSeconds(5);
 
@@ -99,6 +103,19 @@ public record Machines(
           name, line(all().names()));
     }
     return machine;
+  }
+
+  /** The same for commands that need its live replica, which wait for the end of a takeover. */
+  public FoundMachine findAfterTakeover(String name) {
+    long deadline = System.nanoTime() + TAKEOVER_PATIENCE.toNanos();
+    while (true) {
+      FoundMachine machine = findExact(name);
+      if (machine.checkup().filter(it -> it.health().isInTakeover()).isEmpty()
+          || System.nanoTime() - deadline > 0) {
+        return machine;
+      }
+      LockSupport.parkNanos(POLL.toNanos());
+    }
   }
 
   public Selection all() {

@@ -41,7 +41,11 @@ public final class ListedRoute implements GuestCommand.Route {
               .machine(name)
               .holder()
               .address()
-              .orElseThrow(() -> new VmftException(Failure.UNREACHABLE, name + " has stopped"));
+              .orElseThrow(() ->
+                  new VmftException(
+                      Failure.UNREACHABLE,
+                      name
+                          + " has been stopped meanwhile, which cancels an update; start it, and repeat the command"));
     }
     live = null;
     byte[] answer =

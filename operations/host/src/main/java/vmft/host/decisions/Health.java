@@ -41,6 +41,7 @@ import vmft.replica.ReplicaStatus;
  */
 public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> limit) {
   static final String ONE_BACKUP = "it has one backup";
+  private static final String TAKING_OVER = " is taking it over";
 
   public Health(Level level, List<Gap> gaps) {
     this(level, gaps, Optional.of(ONE_BACKUP));
@@ -169,6 +170,12 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
                     .collect(Collectors.joining(". Also, ")));
   }
 
+  /** Whether no replica is live, but one will be in a moment. */
+  @JsonIgnore
+  public boolean isInTakeover() {
+    return gaps.stream().anyMatch(it -> it.text().endsWith(TAKING_OVER));
+  }
+
   public static Health of(MachineRecord machine, Evidence seen) {
     boolean stopped = machine.isWanted(Wanted.STOPPED);
     if (stopped && seen.fresh() && !machine.hasReplica()) {
@@ -188,7 +195,7 @@ public record Health(Level level, List<Gap> gaps, @JsonIgnore Optional<String> l
     if (live.isPresent()) {
       new Inspection(machine, seen, live.get(), gaps).run();
     } else if (isTakingOver(machine, seen)) {
-      gaps.add(new Gap(Kind.REPLICA, machine.holder().host() + " is taking it over"));
+      gaps.add(new Gap(Kind.REPLICA, machine.holder().host() + TAKING_OVER));
     } else if (mayRunUnseen(machine, seen)) {
       String text =
           "it is unknown whether clients are served, because its replica on %s does not answer this host";
