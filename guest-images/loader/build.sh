@@ -2,12 +2,16 @@
 # Builds the loader: a small Linux that does for a disk what firmware and GRUB do on a PC. See the file init.
 
 # Of these and their dependencies, the loader has only LOADER_FILES.
-LOADER_PACKAGES=(lvm2 util-linux)
-LOADER_FILES=(usr/sbin/{lvm,blkid} 'usr/lib'{,64}'/ld-linux-*' 'usr/lib/*/ld-linux-*'
-  'usr/lib/*/lib'{c,m,aio,blkid,bsd,cap,devmapper,devmapper-event,edit,md,pcre2-8,selinux,systemd,tinfo,udev}'.so.*')
+LOADER_PACKAGES=(lvm2 util-linux zstd)
+LOADER_FILES=(usr/sbin/{lvm,blkid} usr/bin/zstd 'usr/lib'{,64}'/ld-linux-*' 'usr/lib/*/ld-linux-*'
+  'usr/lib/*/lib'{c,m,aio,blkid,bsd,cap,devmapper,devmapper-event,edit,lz4,lzma,md,pcre2-8,selinux,systemd,tinfo,udev,xxhash,z}'.so.*')
 
 # build_loader [--refresh]: prints its folder.
 build_loader() {
+  if [[ -d $LOADER/built && $# == 0 ]]; then # in a package
+    echo "$LOADER/built"
+    return
+  fi
   choose_image loader --arch amd64 --name loader "$@"
   if image_is_wanted; then
     ensure_image_needs
@@ -23,7 +27,7 @@ add_loader_files() {
   local log
   log=$(image_cache)/tree.log
   install -m 755 "$LOADER/init" "$1/init"
-  install -m 644 "$LOADER"/{volumes,obstacles,settings,*.awk} "$1/usr/lib/vmft/"
+  install -m 644 "$LOADER"/{volumes,menus,obstacles,facts,*.awk} "$1/usr/lib/vmft/"
   run_logged "$log" build_programs "$LOADER/programs" "$1/usr/lib/vmft" || fail_for_step "build the loader" "$log"
 }
 

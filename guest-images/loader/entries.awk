@@ -16,30 +16,90 @@ function open_plain_entry(i,    path, count, k) {
   count = split(with_variables(entry_initrds[i]), path, " ")
   for (k = 1; k <= count; k++) initrds = initrds "initrd " boot_file(entry_device[i], path[k]) "\n"
   options = with_variables(entry_options[i])
+  sub(/^ +/, "", options)
 }
 
 # --- loader/entries ---
 
+# systemd-boot also has the entries of a second partition, and unified kernel images.
 function read_entry_folder(    settings, line, pattern, i) {
-  add_entry_files(menu)
+  list_entry_files(menu, "conf")
+  for (i = 1; i <= volumes && is("-d", parent(parent(menu)) "/EFI"); i++) {
+    if (device[i] != home) list_entry_files(folder[i] "/loader/entries", "conf")
+    list_entry_files(folder[i] "/EFI/Linux", "efi")
+  }
+  add_listed_entries()
   settings = parent(menu) "/loader.conf"
   while ((getline line < settings) > 0) {
     split_line(line)
     if (word == "default") pattern = rest
   }
-  sub(/\.conf$/, "", pattern)
+  sub(/\.(conf|efi)$/, "", pattern)
   gsub(/[^-_A-Za-z0-9*]/, ".", pattern)
   gsub(/\*/, ".*", pattern)
   for (i = entries; i >= 1; i--) if (entry_id[i] ~ "^" pattern "$") variable["default"] = entry_id[i]
 }
 
-# The newest comes first, and a rescue system last.
-function add_entry_files(path,    list, name, names, count, rescue, i) {
-  list = "ls " for_shell(path) " | sed -n 's/\\.conf$//p' | sort -rV"
-  while ((list | getline name) > 0) names[++count] = name
+# Returns the sign of the difference of two versions, as RPM does: a number is newer than letters, and a tilde is older than the end.
+# A hyphen ends a part of the name, and so is older than a further number.
+function compare_versions(a, b,    x, y) {
+  while (a b != "") {
+    sub(/^[^-0-9A-Za-z~]+/, "", a); sub(/^[^-0-9A-Za-z~]+/, "", b)
+    x = match(a, /^([0-9]+|[A-Za-z]+|.)/) ? substr(a, 1, RLENGTH) : ""
+    y = match(b, /^([0-9]+|[A-Za-z]+|.)/) ? substr(b, 1, RLENGTH) : ""
+    if (age_of(x) != age_of(y)) return age_of(x) - age_of(y)
+    if (x ~ /^[0-9]/ ? x + 0 != y + 0 : x "" != y "") return (x ~ /^[0-9]/ ? x + 0 > y + 0 : x "" > y "") ? 1 : -1
+    a = substr(a, length(x) + 1); b = substr(b, length(y) + 1)
+  }
+  return 0
+}
+
+function age_of(part) {
+  return part == "~" ? 0 : part == "" ? 1 : part == "-" ? 2 : part ~ /^[0-9]/ ? 4 : 3
+}
+
+# The name of a file without its ending, and without systemd-boot's count of attempts.
+function id_of(file) {
+  sub(/.*\//, "", file)
+  sub(/(\+[0-9]+(-[0-9]+)?)?\.[A-Za-z]+$/, "", file)
+  return file
+}
+
+# Whether a file is for a rescue system, or has used up its attempts.
+function is_last_resort(file) {
+  return id_of(file) ~ /rescue|fallback/ || file ~ /\+0(-[0-9]+)?\.[A-Za-z]+$/
+}
+
+function comes_before(file, other) {
+  if (is_last_resort(file) != is_last_resort(other)) return is_last_resort(other)
+  return compare_versions(id_of(file), id_of(other)) > 0
+}
+
+# Adds the files of a folder to the array 'listed', with the newest first.
+function list_entry_files(path, ending,    list, name, i) {
+  list = "ls " for_shell(path) " 2>/dev/null"
+  while (listed_count < MAX_ENTRIES && (list | getline name) > 0) {
+    if (tolower(name) !~ "\\." ending "$") continue
+    for (i = ++listed_count; i > 1 && comes_before(path "/" name, listed[i - 1]); i--) listed[i] = listed[i - 1]
+    listed[i] = path "/" name
+  }
   close(list)
-  for (rescue = 0; rescue <= 1; rescue++)
-    for (i = 1; i <= count; i++) if ((names[i] ~ /rescue|fallback/) == rescue) add_entry_file(path "/" names[i] ".conf", names[i])
+}
+
+function add_listed_entries(    i) {
+  for (i = 1; i <= listed_count; i++) {
+    if (tolower(listed[i]) ~ /\.efi$/) add_image(listed[i])
+    else add_entry_file(listed[i], id_of(listed[i]))
+  }
+  listed_count = 0
+}
+
+# A unified kernel image; see the file menus.
+function add_image(file,    i) {
+  i = add_entry(id_of(file), key_of(siblings++, id_of(file), ""))
+  entry_id[i] = id_of(file)
+  entry_device[i] = volume_of(file)
+  linux[i] = substr(file, index(file, "/EFI/"))
 }
 
 function add_entry_file(file, id,    line, value, i) {
@@ -48,6 +108,7 @@ function add_entry_file(file, id,    line, value, i) {
     value[word] = word in value && word ~ /^(initrd|options)$/ ? value[word] " " rest : rest
   }
   close(file)
+  if (value["linux"] == "") value["linux"] = value["uki"] != "" ? value["uki"] : value["efi"] ~ /\/EFI\/Linux\// ? value["efi"] : ""
   if (value["linux"] == "") return
   if (value["title"] == "") value["title"] = id
   i = add_entry(value["title"] (index(value["title"], value["version"]) || value["version"] == "" ? "" : " " value["version"]),

@@ -39,9 +39,10 @@ function value_of(name) {
   return name == "?" ? status : variable[name]
 }
 
+# Expands a line of loader/entries, as the command blscfg does.
 function with_variables(text,    done) {
-  while (match(text, /\$(\{[^}]*\}|[A-Za-z0-9_]+)/)) {
-    done = done substr(text, 1, RSTART - 1) value_of(substr(text, RSTART, RLENGTH))
+  while (ARGV[2] == "grub" && match(text, /\\.|\$(\{[^}]*\}|[A-Za-z0-9_]+)/)) {
+    done = done substr(text, 1, RSTART - 1) (substr(text, RSTART, 1) == "$" ? value_of(substr(text, RSTART, RLENGTH)) : substr(text, RSTART + 1, 1))
     text = substr(text, RSTART + RLENGTH)
   }
   return done text
@@ -209,6 +210,7 @@ function command(words,    name, i) {
   else if (name == "save_env") save_variables(words)
   else if (name == "blscfg") add_grub_entry_files()
   else if (name ~ /^linux(16|efi)?$/) set_kernel(words)
+  else if (name == "chainloader" && words[2] ~ /\/EFI\/Linux\//) kernel = grub_boot_file(words[2])
   else if (name ~ /^initrd(16|efi)?$/) for (i = 2; i <= words[0]; i++) initrds = initrds "initrd " grub_boot_file(words[i]) "\n"
 }
 
@@ -216,7 +218,7 @@ function command(words,    name, i) {
 function device_of(path,    name) {
   name = match(path, /^\([^)]*\)/) ? substr(path, 2, RLENGTH - 2) : variable["root"]
   gsub(/[()]/, "", name)
-  sub(/^hd[0-9]+,?[a-z]*/, "vda", name)
+  sub(/^hd[0-9]+,?[a-z]*/, ENVIRON["DISK"], name)
   sub(/^lvm\//, "", name)
   return name
 }
@@ -295,7 +297,8 @@ function add_grub_entry_files(    path, i) {
   path = on_device(home, parent(menu_folder()) "/loader/entries", "-d")
   for (i = 1; i <= volumes && path == ""; i++) path = on_device(device[i], "loader/entries", "-d")
   for (i = 1; i <= volumes && path == ""; i++) path = on_device(device[i], "boot/loader/entries", "-d")
-  if (path != "") add_entry_files(path)
+  if (path != "") list_entry_files(path, "conf")
+  add_listed_entries()
   status = path == ""
 }
 

@@ -1,7 +1,7 @@
 # Reads a boot menu, and chooses an entry. grub.awk and entries.awk have the kinds of menus.
-#   awk -f menu.awk -f grub.awk -f entries.awk VOLUMES grub|entries|extlinux MENU SAVED
+#   awk -f menu.awk -f grub.awk -f entries.awk VOLUMES grub|entries|extlinux|image MENU SAVED
 # VOLUMES is described in the file volumes. SAVED gets GRUB's variables if its menu saves some. The environment variable WANTED has
-# the operator's choice. The first word of each line of the output says what it has:
+# the operator's choice, and DISK the name of the boot disk. The first word of each line of the output says what it has:
 #   entry      the number and the title of each entry, and a star for the chosen one
 #   kernel, initrd, options
 #              of the chosen entry; no kernel if no entry has one that exists
@@ -17,6 +17,7 @@ BEGIN {
   if (ARGV[2] == "grub") read_grub_menu()
   if (ARGV[2] == "entries") read_entry_folder()
   if (ARGV[2] == "extlinux") read_extlinux_file(menu, 0)
+  if (ARGV[2] == "image") add_image(menu)
   choose()
   if (kernel != "" && saved_file != "") write_grub_variables(ARGV[4])
   exit

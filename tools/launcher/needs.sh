@@ -26,6 +26,7 @@ why() {
     sqfstar) echo "squashfs-tools 4.5 or later: packs the images of services into a disk" ;;
     skopeo) echo "skopeo: fetches container images" ;;
     restic) echo "restic: stores archives" ;;
+    busybox) echo "BusyBox: runs the loader's scripts in tests" ;;
     umoci) echo "umoci: builds the container images of demos and tests" ;;
     docker-registry) echo "Docker's registry: serves container images to tests" ;;
     nbdinfo) echo "libnbd tools: read and copy served disks" ;;
@@ -95,7 +96,7 @@ packages_of() {
     etcdctl) echo etcd-client ;;
     pika | pymongo) echo "python3-$1" ;;
     musl-gcc) echo musl-tools ;;
-    buildah | curl | mmdebstrap | npm | restic | skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
+    buildah | busybox | curl | mmdebstrap | npm | restic | skopeo | umoci | docker-registry | python3 | pyflakes3) echo "$1" ;;
     dpkg | cpio | fakeroot | passt | e2fsprogs | nbdkit | fio | gdb-multiarch | postgresql | shellcheck | asciidoctor | zip) echo "$1" ;;
   esac
 }
@@ -184,9 +185,11 @@ extra_needs() {
 # service_needs COMMAND ARGUMENT...: for a guest with services, or a disk.
 service_needs() {
   local options=" $* "
-  [[ $1 =~ ^(up|protect|run|image)$ && ! ${options%% -- *}\  =~ \ (-h|--help)\  ]] || return 0
-  if [[ ${options%% -- *}\  =~ \.(qcow2|vmdk|vhdx|raw|img|iso)\  && ! $options =~ \ --(disk|volume-from|kernel|initrd)[\ =] ]]; then
+  [[ $1 =~ ^(up|protect|run|image|config)$ && ! ${options%% -- *}\  =~ \ (-h|--help)\  ]] || return 0
+  if [[ ${options%% -- *}\  =~ \.(qcow2|vmdk|vhdx|raw|img|iso|conf|xml|ov[af])\  && ! $options =~ \ --(disk|volume-from|kernel|initrd|copy)[\ =] ]]; then
     echo qemu-img
+  elif [[ $1 == config ]]; then
+    return 0
   elif [[ ${options%% -- *} =~ \ (--container|--file|-f)[\ =] ]]; then
     echo sqfstar skopeo
   elif [[ $options =~ \ --(package|copy)[\ =] ]]; then

@@ -141,7 +141,7 @@ require_that_test_ran() {
 # Only tagged tests need these programs. Without apt-get, the user installs them.
 ensure_test_tools() {
   on_debian || return 0
-  ensure passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter ip dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci restic \
+  ensure passt e2fsprogs nbdinfo nbdkit qemu-io fio wirefilter ip dtc chromedriver gdb-multiarch postgresql sqfstar skopeo umoci restic busybox \
     docker-registry ssh python3 fakeroot mosquitto_sub mmdebstrap systemd-nspawn promtool qemu-system-x86_64
 }
 

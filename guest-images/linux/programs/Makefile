@@ -14,7 +14,7 @@ shared := $(BUILD)/start.o $(BUILD)/io.o
 $(PROGRAMS:%=$(BUILD)/%): $(BUILD)/%: $(BUILD)/%.o $(shared) link.ld
 	$(CC) $(LDFLAGS) $(filter %.o,$^) -lgcc -o $@
 
-$(BUILD)/%.o: %.c io.h Makefile compiler.mk
+$(BUILD)/%.o: %.c io.h real-time-clock.h Makefile compiler.mk
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) -c $< -o $@
 

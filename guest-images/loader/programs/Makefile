@@ -1,4 +1,4 @@
-# The program of the loader. 'make FOR=amd64 install TO=FOLDER' copies it to a folder.
+# The programs of the loader. 'make FOR=amd64 install TO=FOLDER' copies them to a folder.
 
 BUILD ?= ../../build/loader-programs
 SHARED := ../../linux/programs
@@ -7,9 +7,9 @@ include $(SHARED)/compiler.mk
 .PHONY: install
 .DELETE_ON_ERROR:
 
-$(BUILD)/hand-over: hand-over.c $(addprefix $(SHARED)/,start.S io.c io.h link.ld compiler.mk)
+install: $(BUILD)/hand-over $(BUILD)/keep-date
+	install -m 755 $^ "$(TO)/"
+
+$(BUILD)/%: %.c $(addprefix $(SHARED)/,start.S io.c io.h real-time-clock.h link.ld compiler.mk)
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) -I$(SHARED) $(LDFLAGS) $(filter %.c %.S,$^) -lgcc -o $@
-
-install: $(BUILD)/hand-over
-	install -m 755 $< "$(TO)/"

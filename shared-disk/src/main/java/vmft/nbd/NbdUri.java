@@ -2,6 +2,7 @@ package vmft.nbd;
 
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -32,6 +33,15 @@ public record NbdUri(String host, int port, String export, boolean tls) {
       throw new IllegalArgumentException(
           "export: expected a name without ';', found '" + export + "'");
     }
+  }
+
+  /** The default export of a server of this process, at a socket file. No text means one. */
+  public static NbdUri ofSocketFile(Path file) {
+    return new NbdUri(file.toAbsolutePath().toString(), DEFAULT_PORT, "", false);
+  }
+
+  public boolean isSocketFile() {
+    return host.startsWith("/");
   }
 
   /** Whether a command-line argument names an export rather than a file. */
@@ -71,6 +81,9 @@ public record NbdUri(String host, int port, String export, boolean tls) {
   /** The inverse of {@link #parse}; omits the default port. */
   @Override
   public String toString() {
+    if (isSocketFile()) {
+      return host;
+    }
     try {
       String shownHost = host.contains(":") ? "[" + host + "]" : host;
       String shownPort = port == DEFAULT_PORT ? "" : ":" + port;

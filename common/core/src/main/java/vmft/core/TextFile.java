@@ -22,12 +22,20 @@ public final class TextFile {
    * @throws VmftException if the file is missing, too large or no text
    */
   public static String read(Path file) {
-    byte[] bytes;
     try (InputStream content = Files.newInputStream(file)) {
-      bytes = content.readNBytes(MAX_BYTES + 1);
+      return read(file.toString(), content);
     } catch (IOException e) {
       throw VmftException.badInput("cannot read %s: %s", file, FileProblem.of(e));
     }
+  }
+
+  /**
+   * The same for a file in an archive.
+   *
+   * @param file its name, for messages
+   */
+  public static String read(String file, InputStream content) throws IOException {
+    byte[] bytes = content.readNBytes(MAX_BYTES + 1);
     if (bytes.length > MAX_BYTES) {
       throw VmftException.badInput(
           "%s: expected at most %d MiB, found more", file, MAX_BYTES >> 20);

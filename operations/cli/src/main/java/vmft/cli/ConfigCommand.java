@@ -14,6 +14,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Parameters;
 import vmft.control.ThisHost;
 import vmft.find.ListedMachines;
+import vmft.host.decisions.UpRequest;
+import vmft.host.records.Blueprint;
 import vmft.host.records.Setting;
 import vmft.net.PortRange;
 import vmft.net.Publication;
@@ -26,15 +28,17 @@ import vmft.service.guest.GuestBuilder;
 @Command(
     name = "config",
     description = {
-      "Show what vmft understands of a Compose file, or of the options of up.",
+      "Show what vmft understands of a Compose file, a virtual machine or the options of up.",
       "",
       "It takes the options of '${vmft} up', and fetches, builds and starts nothing. Values of"
           + " variables stay hidden. With the name of a machine, it considers that machine's architecture."
+          + " With a disk or a description, it checks what will work after the move."
     },
     footer = {
       "",
       "Examples:",
       "  ${vmft} config --file compose.yaml",
+      "  ${vmft} config 100.conf",
       "  ${vmft} config cache --container redis:8 --publish 6379:6379"
     })
 final class ConfigCommand extends Subcommand {
@@ -55,7 +59,7 @@ final class ConfigCommand extends Subcommand {
   private UpArguments up;
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     up =
         new UpArguments(
             this, own.machine(), upOptions, service, protocol, own.givenNetwork(), this::note);
@@ -65,7 +69,10 @@ final class ConfigCommand extends Subcommand {
     } else {
       up.checkForList();
     }
-    if (service.areGiven()) {
+    if (own.machine().foreignMachine().isPresent()) {
+      checkMove(local);
+      return ExitStatus.OK.code();
+    } else if (service.areGiven()) {
       describeServices(local);
     } else {
       describeGuest(local);
@@ -104,6 +111,25 @@ final class ConfigCommand extends Subcommand {
     }
     addMachine(settings);
     lines.addAll(Outline.of(application));
+  }
+
+  private void checkMove(boolean local) throws InterruptedException {
+    MachineOptions machine = DiskGuest.inspect(own.machine(), this);
+    DiskGuest guest = machine.diskGuest().orElseThrow();
+    UpRequest request = up.with(machine).order(local).request();
+    Map<Setting, String> settings = new TreeMap<>(request.given());
+    Blueprint whole = request.guest().orElseThrow();
+    for (Setting each : List.of(Setting.MEMORY, Setting.HARTS)) {
+      settings.put(each, whole.get(each).orElseThrow());
+    }
+    guest.mac().ifPresent(_ -> settings.put(Setting.MAC, whole.get(Setting.MAC).orElseThrow()));
+    add("name", up.name());
+    addMachine(settings);
+    whole.get(Setting.UUID).ifPresent(it -> add("uuid", it));
+    lines.addAll(guest.describeDisks());
+    lines.forEach(this::println);
+    out().flush();
+    guest.report(machine, this);
   }
 
   private void describeGuest(boolean local) {

@@ -86,7 +86,7 @@ final class DeviceOptions {
       names = "--virtio",
       paramLabel = VirtioSlots.SYNTAX,
       description =
-          "The virtio devices in the order of their addresses, from 0x10001000 on: disk, net, rng,"
+          "The virtio devices in the order of their addresses: disk, net, rng,"
               + " console, balloon, or none for an empty slot (default disk,net,rng,console, and balloon for the guests of vmft image). With legacy,"
               + " they speak the protocol from before virtio 1.0. With pci=CARD, as in pci=ens3,disk,net, an amd64 machine has them on a PCI bus.")
   private String virtio;
@@ -112,6 +112,13 @@ final class DeviceOptions {
     next.console = console;
     next.virtio = virtio;
     next.spec = spec;
+    return next;
+  }
+
+  /** Returns these devices with disks that are open already. */
+  DeviceOptions withDisks(SeveralDisks disks) {
+    DeviceOptions next = withDisk(CHANGES_FILE);
+    next.remote = next.attach(disks);
     return next;
   }
 
@@ -241,8 +248,11 @@ final class DeviceOptions {
   }
 
   private RemoteDisk severalFiles() {
-    SeveralDisks files =
-        SeveralDisks.open(Stream.concat(Stream.of(disk), furtherDisks().stream()).toList());
+    return attach(
+        SeveralDisks.open(Stream.concat(Stream.of(disk), furtherDisks().stream()).toList()));
+  }
+
+  private RemoteDisk attach(SeveralDisks files) {
     attached = new DiskAttachment.ChangingFile(new FileDiskLink(files.store()));
     return files.config();
   }
@@ -320,6 +330,10 @@ final class DeviceOptions {
     screen.printf(
         "vmft: disk %s now equals %s; %s of %s were copied%n",
         uri, from, DiskProgress.size(copied.bytes()), DiskProgress.size(copied.of()));
+  }
+
+  TlsOptions tlsOptions() {
+    return tls;
   }
 
   TlsSettings tls() {

@@ -10,6 +10,8 @@ import vmft.control.ThisHost;
 import vmft.core.DurableFile;
 import vmft.core.Program;
 import vmft.core.VmftException;
+import vmft.device.disk.Drives;
+import vmft.device.disk.RemoteDisk;
 import vmft.event.EventSink;
 import vmft.find.FoundMachine;
 import vmft.find.ListedMachines;
@@ -22,6 +24,7 @@ import vmft.host.records.Description;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.Records;
 import vmft.host.volume.ProvidedImage;
+import vmft.host.volume.VolumeFiles;
 import vmft.local.LocalMachine;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.ClientSettings;
@@ -40,9 +43,40 @@ final class DiskClientOptions {
     return ClientSettings.defaults().withTls(tls.settings());
   }
 
-  /** Opens a disk to read from: an export, frozen if its server supports that, or a file. */
-  BlockStore openSource(String named, List<String> contexts) {
-    return Disks.open(ofMachine(named, contexts));
+  /** Returns the options that another command has got for its machine. */
+  static DiskClientOptions with(DeviceOptions devices) {
+    DiskClientOptions options = new DiskClientOptions();
+    options.tls = devices.tlsOptions();
+    return options;
+  }
+
+  /**
+   * A disk that is open for reading.
+   *
+   * @param drives how a machine divides it
+   */
+  record Source(BlockStore store, Drives drives) implements AutoCloseable {
+    @Override
+    public void close() throws IOException {
+      store.close();
+    }
+  }
+
+  /** Opens an export, frozen if its server supports that, a file, or a machine's volume. */
+  Source openSource(String word, List<String> contexts) {
+    boolean isName = Records.MACHINE_NAME.matcher(word).matches();
+    if (isName && isFile(word) && isMachine(word)) {
+      throw VmftException.badInput(
+          "%s names both a machine and a file; write ./%1$s for the file, or type this in another folder for the machine",
+          word);
+    }
+    return isName && !isFile(word)
+        ? openMachine(word, contexts)
+        : open(source(word, contexts), Drives.NONE);
+  }
+
+  private static Source open(Disks.Opening<BlockStore> store, Drives drives) {
+    return new Source(Disks.open(store), drives);
   }
 
   private Disks.Opening<BlockStore> source(String disk, List<String> contexts) {
@@ -100,19 +134,8 @@ final class DiskClientOptions {
     return tls.machines(EventSink.human(System.err)::note);
   }
 
-  /** The disk of a machine, if the word is no file but the name of one. */
-  private Disks.Opening<BlockStore> ofMachine(String word, List<String> contexts) {
-    if (!Records.MACHINE_NAME.matcher(word).matches()) {
-      return source(word, contexts);
-    }
-    if (isFile(word)) {
-      if (isMachine(word)) {
-        throw VmftException.badInput(
-            "%s names both a machine and a file; write ./%1$s for the file, or type this in another folder for the machine",
-            word);
-      }
-      return source(word, contexts);
-    }
+  /** Opens the disk of a machine, or fails like a missing file if none has the name. */
+  Source openMachine(String word, List<String> contexts) {
     LocalMachine local = machines().folder(word).orElse(null);
     if (local != null && !local.hasRunningHosts()) {
       if (local.owner().isPresent()) {
@@ -124,21 +147,22 @@ final class DiskClientOptions {
                 "%s does not run, and its guest has not powered off, so its volume cannot be read now; first: ./vmft start %1$s"),
             word);
       }
-      return local.volume()::openChecked;
+      return open(local.volume()::openChecked, Disks.open(local.volume()::drives));
     }
     if (local == null
         && ThisHost.list(tls.settings()).isEmpty()
         && machines().all().machines().stream().noneMatch(it -> it.id().startsWith(word))) {
-      return source(word, contexts);
+      return open(source(word, contexts), Drives.NONE);
     }
-    FoundMachine found = machines().findExact(word);
+    FoundMachine found = machines().findAfterTakeover(word);
     ListedMachines listed = found.list();
     MachineRecord machine = found.requireCheckup().machine();
     if (!machine.hasReplica() && machine.blueprint().flatMap(Blueprint::volume).isPresent()) {
       Hosts hosts = listed.hosts().orElseThrow();
-      return new Neighbours(hosts, listed.tls(), listed.fleet()::orElseThrow)
-              .volume(machine.name(), restingVolume(machine, hosts))
-          ::openToRead;
+      VolumeFiles files =
+          new Neighbours(hosts, listed.tls(), listed.fleet()::orElseThrow)
+              .volume(machine.name(), restingVolume(machine, hosts));
+      return open(files::openToRead, machine.blueprint().orElseThrow().drives());
     }
     HostAndPort live = HostAndPort.parse(found.live().address());
     MachineOffer offer =
@@ -149,7 +173,9 @@ final class DiskClientOptions {
     }
     ClientSettings settings = settings().withTls(listed.tls());
     NbdUri disk = offer.diskFor(live, "its address");
-    return () -> RemoteStore.openFrozen(disk, settings.withContexts(contexts));
+    return open(
+        () -> RemoteStore.openFrozen(disk, settings.withContexts(contexts)),
+        offer.separateDisk().map(RemoteDisk::drives).orElse(Drives.NONE));
   }
 
   /** A machine that does not run has no server, so its volume is only a file on its host. */

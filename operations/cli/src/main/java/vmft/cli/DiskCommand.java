@@ -13,9 +13,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import vmft.cli.disk.DriveStore;
 import vmft.core.Failure;
 import vmft.core.Program;
 import vmft.core.VmftException;
+import vmft.device.disk.Drive;
 import vmft.nbd.BlockDigest;
 import vmft.nbd.NbdUri;
 import vmft.nbd.client.BlockClient;
@@ -80,6 +82,7 @@ final class DiskCommand extends Subcommand {
         "Copy a disk.",
         "",
         "A disk served by vmft can be in use; the copy shows it as it was at the start."
+            + " Of a machine with several disks, my.raw means my-scsi0.raw and so on."
       },
       mixinStandardHelpOptions = true,
       footer = {"", "Example:", "  vmft disk copy nbd://127.0.0.1:10809/disk backup.img --verify"})
@@ -95,11 +98,14 @@ final class DiskCommand extends Subcommand {
       @Mixin DiskClientOptions options) {
     List<String> contexts = List.of(Extent.ALLOCATION);
     options.refuseCopyIntoMachine(from, to);
-    try (BlockStore source = options.openSource(from, contexts)) {
+    try (DiskClientOptions.Source opened = options.openSource(from, contexts)) {
+      BlockStore source = opened.store();
       if (source instanceof CheckedImage volume && !volume.hadTable()) {
         note("this copy of the volume has no checksums, so damage to it would go unnoticed");
       }
-      if (NbdUri.looksLikeOne(to) || !NewImage.isPossible(Path.of(to))) {
+      if (opened.drives().all().size() > 1) {
+        copyEach(from, opened, to, verify);
+      } else if (NbdUri.looksLikeOne(to) || !NewImage.isPossible(Path.of(to))) {
         try (BlockStore target = options.openTarget(to, contexts)) {
           requireSameSize(from, source, to, target.bytes());
           copy(from, source, target, verify, "%s is incomplete".formatted(to));
@@ -121,6 +127,37 @@ final class DiskCommand extends Subcommand {
               ? Program.named("; the volume may be damaged, so type ./vmft disk verify ") + from
               : "";
       throw new VmftException(Failure.FAILED, e.getMessage() + advice, e);
+    }
+  }
+
+  /** Gives each disk of a machine its own file. None gets its name before all are complete. */
+  private void copyEach(String from, DiskClientOptions.Source volume, String to, boolean verify)
+      throws IOException {
+    if (NbdUri.looksLikeOne(to) || !NewImage.isPossible(Path.of(to))) {
+      throw VmftException.badInput(
+          "%s has several disks; expected the name of a file, such as %1$s.raw", from);
+    }
+    List<NewImage> images = new ArrayList<>();
+    try {
+      for (Drive drive : volume.drives().all()) {
+        String file = to.replaceFirst("(\\.\\w+)?$", "-" + drive.name() + "$1");
+        BlockStore source = new DriveStore(volume.store(), drive);
+        if (!NewImage.isPossible(Path.of(file))) {
+          throw new IOException("%s is no file that can be replaced".formatted(file));
+        }
+        requireSameSize(
+            from, source, file, Math.max(source.bytes(), Path.of(file).toFile().length()));
+        images.add(Disks.open(() -> NewImage.create(Path.of(file), source.bytes())));
+        out().print(file + ": ");
+        copy(from, source, images.getLast().store(), verify, "no file has changed");
+      }
+      for (NewImage image : images) {
+        image.finish();
+      }
+    } finally {
+      for (NewImage image : images) {
+        image.close();
+      }
     }
   }
 
@@ -209,7 +246,7 @@ final class DiskCommand extends Subcommand {
               description = DISK + " A file is replaced only when the copy is complete.")
           String to,
       @Mixin DiskClientOptions options) {
-    try (BlockStore source = options.openSource(from, BlockDigest.CONTEXTS)) {
+    try (BlockStore source = options.openSource(from, BlockDigest.CONTEXTS).store()) {
       if (NbdUri.looksLikeOne(to)
           || !Files.exists(Path.of(to))
           || !NewImage.isPossible(Path.of(to))) {

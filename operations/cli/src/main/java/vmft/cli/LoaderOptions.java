@@ -1,9 +1,12 @@
 package vmft.cli;
 
+import java.nio.file.Path;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Option;
+import vmft.cli.disk.CloudInitDrive;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.host.files.Blueprints;
@@ -25,6 +28,53 @@ final class LoaderOptions {
       description =
           "For a disk as the guest: the name of its network card, such as ens18, enp1s0, eno1 or eth0 (default: the one in its settings, else ens3).")
   private String card;
+
+  @Option(
+      names = "--disk-file",
+      paramLabel = "DISK=FILE|none",
+      description =
+          "For a description as the guest: the file of a disk, as in scsi0=/dev/pve/vm-100-disk-0, or none to leave it out. Repeatable (default: a file with the disk's old name in the description's folder).")
+  private Map<String, String> diskFiles = Map.of();
+
+  @Option(
+      names = "--cloud-init",
+      paramLabel = "FILE",
+      description =
+          "For a fresh cloud image as the guest: give cloud-init this user data, on a drive.")
+  private Path userData;
+
+  @Option(
+      names = "--ssh-key",
+      paramLabel = "FILE",
+      description =
+          "For a fresh cloud image as the guest: let its default user log in with this public key. Repeatable.")
+  private List<Path> sshKeys = List.of();
+
+  @Option(
+      names = "--boot-anyway",
+      description =
+          "For a disk as the guest: start it although its check says that it would not boot.")
+  private boolean bootsAnyway;
+
+  Map<String, String> diskFiles() {
+    return diskFiles;
+  }
+
+  boolean bootsAnyway() {
+    return bootsAnyway;
+  }
+
+  /** Returns the image of cloud-init's drive, if an option asks for one. */
+  Optional<byte[]> cloudInitDrive(String hostName) {
+    return userData == null && sshKeys.isEmpty()
+        ? Optional.empty()
+        : Optional.of(CloudInitDrive.of(hostName, Optional.ofNullable(userData), sshKeys));
+  }
+
+  /** Whether an option needs a disk or a description as the guest. */
+  boolean needImport() {
+    return !diskFiles.isEmpty() || userData != null || !sshKeys.isEmpty() || bootsAnyway;
+  }
 
   /** Returns the settings for the options that are given. */
   Map<Setting, String> settings() {

@@ -13,12 +13,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import vmft.cli.disk.ForeignDisk;
+import vmft.cli.disk.ForeignMachine;
+import vmft.cli.disk.VmDescription;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Program;
 import vmft.core.Term;
 import vmft.core.VmftException;
+import vmft.device.disk.Drives;
 import vmft.host.records.Setting;
 import vmft.image.GuestFiles;
 import vmft.image.GuestImage;
@@ -55,7 +57,7 @@ public final class MachineOptions {
       paramLabel = "GUEST",
       description =
           "The name of a guest, such as hello, kv or linux-redis-server; a folder with a"
-              + " guest.properties; a kernel file (Linux Image, ELF or flat binary); or a disk (raw, qcow2, VMDK or VHDX). With --package, --container or --file, a new name.")
+              + " guest.properties; a kernel file (Linux Image, ELF or flat binary); a disk (raw, qcow2, VMDK or VHDX); or a description (Proxmox, libvirt or OVA). With --package, --container or --file, a new name.")
   private String guest;
 
   @Mixin private FileOptions fileOptions;
@@ -130,7 +132,7 @@ public final class MachineOptions {
 
   private GuestFolder folder;
 
-  /** The disk that is the guest, or null unless such a disk has been copied. */
+  /** The disk that is the guest, or null unless such a disk has been inspected. */
   private DiskGuest diskGuest;
 
   /** The name of a disk's machine, once the guest is the loader or none; else null. */
@@ -196,9 +198,9 @@ public final class MachineOptions {
     return next;
   }
 
-  /** The guest's file, if it is a disk that has not been copied yet. */
-  Optional<Path> foreignDisk() {
-    return Optional.ofNullable(guest).map(Path::of).filter(ForeignDisk::isOne);
+  /** The guest's file, if it is a disk or a description that has not been inspected yet. */
+  Optional<Path> foreignMachine() {
+    return Optional.ofNullable(guest).map(Path::of).filter(ForeignMachine::isOne);
   }
 
   /** Refuses wrong options before a disk is copied, which may take long. */
@@ -209,12 +211,17 @@ public final class MachineOptions {
     var unused = loaderOptions.settings();
   }
 
-  /** The typed disk has been copied. The loader is the guest from now on. */
-  MachineOptions withDisk(DiskGuest copied) {
-    MachineOptions next = withGuest(copied.loader());
+  /** The typed disk has been inspected. The loader is the guest from now on. */
+  MachineOptions withDisk(DiskGuest found, boolean hasTypedHarts) {
+    MachineOptions next = withGuest(found.loader());
+    VmDescription described = found.source().description();
     next.diskName = guestName();
-    next.diskGuest = copied;
-    return copied.found().mac().map(next::orMac).orElse(next);
+    next.diskGuest = found;
+    next.memory = memory == null ? described.memoryMiB().orElse(null) : memory;
+    next.harts =
+        hasTypedHarts ? harts : Math.min(described.processors().orElse(1), MachineConfig.MAX_HARTS);
+    next.append = next.bootArguments() + found.source().loaderArguments();
+    return found.mac().map(next::orMac).orElse(next);
   }
 
   /** The typed disk means only the machine that has been made of it. */
@@ -226,9 +233,17 @@ public final class MachineOptions {
     return next;
   }
 
+  Optional<DiskGuest> diskGuest() {
+    return Optional.ofNullable(diskGuest);
+  }
+
+  int harts() {
+    return harts;
+  }
+
   /** The copy of a disk that is the guest. */
   Optional<Path> copiedDisk() {
-    return Optional.ofNullable(diskGuest).map(DiskGuest::image);
+    return diskGuest().map(DiskGuest::image);
   }
 
   LoaderOptions loaderOptions() {
@@ -239,7 +254,7 @@ public final class MachineOptions {
   CardName card() {
     return loaderOptions
         .card()
-        .or(() -> Optional.ofNullable(diskGuest).flatMap(it -> it.found().card()))
+        .or(() -> diskGuest().flatMap(DiskGuest::card))
         .orElse(CardName.USUAL);
   }
 
@@ -288,10 +303,10 @@ public final class MachineOptions {
   /** The guest's files. A folder's own files give way to those that options name. */
   public GuestFiles files() {
     GuestFiles named = fileOptions.files().withDisk(copiedDisk().orElse(null));
-    if (foreignDisk().isPresent()) {
+    if (foreignMachine().isPresent()) {
       throw VmftException.badInput(
           Program.named(
-              "%s is a disk, which only ./vmft up and ./vmft run boot; or name its kernel with --kernel"),
+              "%s is a disk or a description, which only ./vmft up and ./vmft run boot; or name its kernel with --kernel"),
           guest);
     }
     if (guest != null && !GuestFolder.isOne(Guests.resolve(guest()))) {
@@ -447,6 +462,7 @@ public final class MachineOptions {
                   bootArguments() + (withOutsideDisk ? loaderOptions.arguments() : ""))
               .withHarts(harts)
               .withSlots(slots())
+              .withUuid(diskGuest().flatMap(it -> it.source().uuid()))
               .withSemihosting(semihosting);
       return devices.addTo(noReboot ? config.withoutRestart() : config, withOutsideDisk);
     } catch (IllegalArgumentException e) {
@@ -456,8 +472,13 @@ public final class MachineOptions {
 
   private VirtioSlots slots() {
     VirtioSlots slots = reportsFreeMemory() ? VirtioSlots.WITH_BALLOON : VirtioSlots.DEFAULT;
+    if (loaderOptions.needImport() && diskName == null) {
+      throw VmftException.badInput(
+          "--disk-file, --cloud-init, --ssh-key and --boot-anyway need a disk or a description as the guest");
+    }
     if (understands("pci")) {
-      return slots.onPci(card());
+      Drives drives = diskGuest().map(DiskGuest::drives).orElse(Drives.NONE);
+      return drives.all().isEmpty() ? slots.onPci(card()) : slots.onPci(card()).forDrives(drives);
     }
     for (Setting setting : loaderOptions.settings().keySet()) {
       if (hasGuest()) {
@@ -606,8 +627,8 @@ public final class MachineOptions {
     Path file =
         guest == null
             ? null
-            : foreignDisk()
-                .map(ForeignDisk::nameOf)
+            : foreignMachine()
+                .map(ForeignMachine::nameOf)
                 .map(Path::of)
                 .orElse(Path.of(guest()).getFileName());
     return file == null

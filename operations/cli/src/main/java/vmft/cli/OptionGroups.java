@@ -28,7 +28,9 @@ public final class OptionGroups implements IHelpSectionRenderer {
       Health checks: --health-cmd --health-interval --health-timeout --health-retries \
       --health-start-period --health-start-interval --no-healthcheck
       Network: --publish --host-port --address --gateway --dns --bridge --switch --mac
-      Disks: --volume --volume-from --disk --disk-reads --boot-entry --card-name
+      Disks: --volume --volume-from --disk --disk-reads
+      Your own virtual machine: --disk-file --disk-size --cloud-init --ssh-key --boot-entry --card-name \
+      --boot-anyway
       Protection: --backups --durable --keep --keep-dead --silence-limit --max-silence --digest-every \
       --full-digest-each
       Archives: --archive --archive-password --archive-every --archive-keep

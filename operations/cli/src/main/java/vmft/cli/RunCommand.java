@@ -143,7 +143,7 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
   @Option(
       names = "--discard-writes",
       description =
-          "Run a disk as the guest, or the volume of --from, in a copy, and delete that at the end.")
+          "Run a disk as the guest, or the volume of --from, and drop its writes at the end.")
   private boolean discardsWrites;
 
   private DigestSchedule digests;
@@ -163,14 +163,18 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
           option -> ServiceOptions.isOne(option) || option.longestName().equals("--volume"),
           " cannot be combined with --from: the machine keeps its guest");
     }
-    if (from == null && own.machine().foreignDisk().isPresent()) {
+    if (from == null && own.machine().foreignMachine().isPresent()) {
       if (!discardsWrites) {
         throw VmftException.badInput(
             Program.named(
                 "%s: run would drop the guest's writes at the end. To keep them, use ./vmft up; to drop them, add --discard-writes"),
-            own.machine().foreignDisk().get());
+            own.machine().foreignMachine().get());
       }
-      own = own.with(DiskGuest.prepare(own.machine(), this));
+      MachineOptions machine = DiskGuest.inspect(own.machine(), this);
+      DiskGuest guest = machine.diskGuest().orElseThrow();
+      guest.requireUnused();
+      guest.report(machine, this);
+      own = own.with(machine.withDevices(machine.devices().withDisks(guest.overlay())));
     } else if (discardsWrites && from == null) {
       throw VmftException.badInput(
           "--discard-writes needs a disk as the guest; with --disk, write FILE,mode=cow");

@@ -1,9 +1,11 @@
 package vmft.cli;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import picocli.CommandLine.Model.OptionSpec;
+import vmft.cli.disk.LoaderReport;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.core.Program;
@@ -23,6 +25,7 @@ import vmft.mail.ServicesReport;
 import vmft.net.LoopbackPorts;
 import vmft.run.MachineOffer.Services;
 import vmft.service.ArchitectureChoice;
+import vmft.service.guest.DebianParts;
 
 /**
  * The description of a machine, as {@code up}, {@code protect} and {@code config} get it from their
@@ -168,22 +171,40 @@ record UpArguments(
   }
 
   /**
-   * Copies the disk that is the guest. A machine that exists keeps its volume, which is newer.
+   * Checks and copies the disks of the guest. A machine that exists keeps its volume, which is
+   * newer.
    *
    * @param exists whether a machine has the name
    */
-  UpArguments withDisk(boolean exists) throws InterruptedException {
+  UpArguments withDisk(boolean exists, boolean local) throws InterruptedException {
     if (exists && !upOptions.discardsDisk()) {
       command.note(
           Program.named(
                   "%s exists, and keeps its own disk. For a new machine from %s, add --name, or first: ./vmft remove %1$s --discard")
-              .formatted(name(), machine.foreignDisk().orElseThrow()));
+              .formatted(name(), machine.foreignMachine().orElseThrow()));
       return with(machine.withMachineOfDisk());
     } else if (upOptions.isDry()) {
       throw VmftException.badInput(
-          "--dry-run is for services; a new machine from a disk always boots");
+          Program.named("--dry-run is for services; ./vmft config checks a virtual machine"));
     }
-    return with(DiskGuest.prepare(machine, command));
+    UpArguments up = with(DiskGuest.inspect(machine, command));
+    DiskGuest guest = up.machine.diskGuest().orElseThrow();
+    guest.requireUnused();
+    var _ = up.order(local); // refuses wrong options before the copy, which may take long
+    guest.report(up.machine, command);
+    guest.copy(command);
+    return up;
+  }
+
+  /** Refuses an entry that the menu on an existing machine's volume lacks. */
+  void requireBootEntry() throws IOException, InterruptedException {
+    String entry = machine.loaderOptions().arguments();
+    if (!entry.endsWith("=default")) {
+      DiskClientOptions.Source volume =
+          DiskClientOptions.with(machine.devices()).openMachine(name(), List.of());
+      LoaderReport.of(DebianParts.loader(), volume.store(), volume.drives(), entry, name())
+          .requireWantedEntry(name());
+    }
   }
 
   /** Whether nothing of a new machine outlives its replicas. */

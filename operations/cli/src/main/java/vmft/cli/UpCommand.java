@@ -37,7 +37,7 @@ import vmft.host.records.MachineState;
       "      --volume /data:1G --publish 8080:8000 -- python3 /shop/app.py",
       "  ${vmft} up cache --container redis:8 --publish 6379:6379",
       "  ${vmft} up blog --file compose.yaml --detach",
-      "  ${vmft} up my.qcow2 --memory 8G --address 192.168.1.50 --detach"
+      "  ${vmft} up 100.conf --address 192.168.1.50 --detach"
     })
 final class UpCommand extends Subcommand {
   @Mixin private ReplicaOptions own;

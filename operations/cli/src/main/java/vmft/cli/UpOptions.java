@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -22,6 +23,7 @@ import vmft.host.files.Blueprints;
 import vmft.host.files.MachineFolder;
 import vmft.host.records.Blueprint;
 import vmft.host.records.BootWish;
+import vmft.host.records.DiskSizes;
 import vmft.host.records.SearchDomains;
 import vmft.host.records.Setting;
 import vmft.host.records.TimeSpan;
@@ -105,6 +107,13 @@ final class UpOptions {
           "Add a disk that is a file on the host of each replica, such as /data:2G. A small Linux"
               + " guest mounts it at PATH. A disk or a Debian guest becomes the volume; /:8G enlarges that. A machine with services always has one: /volume:4G.")
   private VolumeSetting volume;
+
+  @Option(
+      names = "--disk-size",
+      paramLabel = "DISK=SIZE",
+      description =
+          "Enlarge a disk of a machine that has come with a description, as in scsi1=50G. Repeatable.")
+  private List<String> diskSizes = List.of();
 
   @Option(
       names = "--volume-from",
@@ -291,6 +300,8 @@ final class UpOptions {
     settings.putAll(machine.devices().outsideDisk());
     settings.putAll(machine.loaderOptions().settings());
     putIfGiven(settings, Setting.VOLUME, volume);
+    putIfGiven(
+        settings, Setting.DISK_SIZES, diskSizes.isEmpty() ? null : String.join(" ", diskSizes));
     putIfGiven(settings, Setting.SWITCH, network.network());
     putIfGiven(settings, Setting.BRIDGE, network.bridge());
     settings.putAll(own.settings(!local && !network.hasNetwork()));
@@ -327,6 +338,11 @@ final class UpOptions {
       throw VmftException.badInput(
           "the guest does not boot from a disk; name a folder, as in --volume /data:2G");
     }
+    machine
+        .diskGuest()
+        .map(it -> it.drives().text())
+        .filter(it -> !it.isEmpty())
+        .ifPresent(it -> settings.put(Setting.DRIVES, it));
     if (volume != null && !volume.isRoot()) {
       machine.requireUnderstood("volume");
     }
@@ -356,8 +372,11 @@ final class UpOptions {
       settings.merge(Setting.APPEND, " vmft.base=" + MachineFolder.newId(), String::concat);
     }
     String names = files.withDisk(null).map(Path::toAbsolutePath).text();
+    Set<Setting> chosen = new TreeSet<>(given.keySet());
+    chosen.remove(Setting.DISK_SIZES);
     Blueprint guest =
-        new Blueprint(MachineFolder.newId(), List.of(), names, settings, given.keySet());
+        DiskSizes.apply(
+            given, new Blueprint(MachineFolder.newId(), List.of(), names, settings, chosen));
     if (machine.understands("wish")) {
       boolean isDescribed =
           Stream.of("--package", "--copy", "--container", "--file").anyMatch(isGiven);
@@ -382,7 +401,7 @@ final class UpOptions {
                 anew,
                 discardsMemory,
                 Set.copyOf(discardedDisks),
-                content != null)
+                content != null || machine.copiedDisk().isPresent())
             .withBackups(backups(local))
             .withHostPorts(hostPorts.given())
             .changingArchitecture(changesArchitecture),

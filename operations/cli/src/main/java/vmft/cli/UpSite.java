@@ -19,9 +19,14 @@ sealed interface UpSite permits ListedSite, LocalSite {
   /** Runs the whole command, and returns its exit code. */
   default int run(UpArguments typed) throws IOException, InterruptedException {
     UpArguments up =
-        typed.machine().foreignDisk().isPresent()
-            ? typed.withDisk(hasMachine(typed.name()))
+        typed.machine().foreignMachine().isPresent()
+            ? typed.withDisk(hasMachine(typed.name()), this instanceof LocalSite)
             : typed;
+    if (up.machine().diskGuest().isEmpty()
+        && up.command().isGiven("--boot-entry")
+        && hasMachine(up.name())) {
+      up.requireBootEntry();
+    }
     if (up.service().areGiven()) {
       up.service().check(up.machine().guest());
     }

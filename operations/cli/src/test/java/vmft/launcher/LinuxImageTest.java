@@ -487,6 +487,7 @@ class LinuxImageTest {
             "skopeo",
             "umoci",
             "restic",
+            "busybox",
             "fakeroot",
             "mosquitto_sub",
             "mmdebstrap",

@@ -9,6 +9,7 @@ import vmft.core.DurableFile;
 import vmft.core.Program;
 import vmft.core.RawImage;
 import vmft.core.VmftException;
+import vmft.device.disk.Drives;
 import vmft.host.files.MachineFolder;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Copy;
@@ -63,6 +64,16 @@ public record LocalVolume(LocalMachine machine) {
   public BlockStore openChecked() throws IOException {
     Optional<VolumeFiles> linked = linkedCopy();
     return linked.isPresent() ? linked.get().openToRead() : FileStore.open(image(), true);
+  }
+
+  /** Returns the disks that the file consists of; none if it is one disk. */
+  public Drives drives() throws IOException {
+    Drives largest = Drives.NONE; // a host may have missed an enlargement
+    for (MachineFolder folder : machine.replicaFolders()) {
+      Drives known = folder.remembered().map(Blueprint::drives).orElse(Drives.NONE);
+      largest = known.bytes() > largest.bytes() ? known : largest;
+    }
+    return largest;
   }
 
   /** One line if the file is not the one that the hosts have left here. */
@@ -156,6 +167,13 @@ public record LocalVolume(LocalMachine machine) {
   void fit(MachineRecord record) throws IOException {
     if (exists() && onlyCopy(record).isPresent()) {
       long bytes = blueprint(record).volume().orElseThrow().bytes();
+      if (!blueprint(record).drives().canBe(Files.size(image()))) {
+        throw VmftException.badInput(
+            Program.named(
+                "%s has only one of the disks of %s; type ./vmft remove %2$s --discard, and name each disk with --disk-file"),
+            image(),
+            machine.name());
+      }
       enlarge(bytes, bytes);
       // A refused image may have been written over the copy, and then have been replaced.
       Path current = onlyCopy(record).orElseThrow();

@@ -17,6 +17,7 @@ import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.VmftException;
 import vmft.device.disk.DiskConfig;
+import vmft.device.disk.Drives;
 import vmft.device.disk.RemoteDisk;
 import vmft.disk.CopyingDiskLink;
 import vmft.disk.FileDiskLink;
@@ -140,7 +141,7 @@ public final class Volume implements DiskAttachment {
       RemoteDisk expected,
       HostAndPort listen,
       TlsSettings tls) {
-    if (!expected.equals(kindOf(expected.bytes()))) {
+    if (!expected.with(Drives.NONE).equals(kindOf(expected.bytes()))) {
       throw VmftException.badInput(
           "expected a machine with a volume, found the disk '%s'", expected.canonicalText());
     }

@@ -6,14 +6,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import vmft.core.VmftException;
+import vmft.device.disk.Drive;
 import vmft.image.ElfFile;
 import vmft.image.GuestFiles;
 import vmft.machine.Architecture;
@@ -25,8 +29,9 @@ import vmft.setup.Guests;
  * those names first.
  *
  * @param format as qemu-img calls it
+ * @param slice where it lies in the file, if that is an archive
  */
-public record ForeignDisk(Path file, String format) {
+record ForeignDisk(Path file, String format, Optional<Drive.Range> slice) {
   static final String RAW = "raw";
   static final List<String> FORMATS = List.of(RAW, "qcow2", "vmdk", "vhdx");
 
@@ -69,7 +74,7 @@ public record ForeignDisk(Path file, String format) {
 
   private static final Pattern NAME =
       Pattern.compile(
-          "(?i).*\\.(qcow2|vmdk|vhdx?|vdi|raw|iso)(\\.(gz|xz|zst|bz2))?|.*\\.(ova|vma)");
+          "(?i).*\\.(qcow2|vmdk|vhdx?|vdi|raw|iso)(\\.(gz|xz|zst|bz2))?|.*\\.vma(\\.(gz|zst|lzo))?");
 
   /** No kernel is so large, and no disk with a system so small. */
   private static final long ONLY_DISKS_BYTES = 256 << 20;
@@ -92,8 +97,12 @@ public record ForeignDisk(Path file, String format) {
   /** The field of a sparse VMDK's header that is 0 if the file only lists others. */
   private static final int CAPACITY = 12;
 
+  ForeignDisk(Path file, String format) {
+    this(file, format, Optional.empty());
+  }
+
   /** Whether a guest is a disk, and not a kernel. */
-  public static boolean isOne(Path path) {
+  static boolean isOne(Path path) {
     try {
       if (!Files.isRegularFile(path)) {
         return isBlockDevice(path);
@@ -125,16 +134,16 @@ public record ForeignDisk(Path file, String format) {
         && ((int) Files.getAttribute(path, "unix:mode") & typeBits) == blockDevice;
   }
 
-  /** The name of its machine, unless an option has another. */
-  public static String nameOf(Path path) {
-    return path.getFileName().toString().replaceFirst("(?<=.)\\.\\w+$", "");
-  }
-
   /** A guest can write any header to its disk. So a device, or a file that is named raw, is raw. */
   static ForeignDisk of(Path file) throws IOException {
     boolean isRaw =
         !Files.isRegularFile(file) || file.toString().toLowerCase(Locale.ROOT).endsWith(".raw");
     return new ForeignDisk(file, isRaw ? RAW : formatOf(start(file, SAMPLE_BYTES)));
+  }
+
+  static ForeignDisk inArchive(Path archive, long offset, long bytes) throws IOException {
+    String format = formatOf(start(archive, offset, (int) Math.min(bytes, SAMPLE_BYTES)));
+    return new ForeignDisk(archive, format, Optional.of(new Drive.Range(offset, bytes)));
   }
 
   private static String formatOf(String start) {
@@ -146,14 +155,19 @@ public record ForeignDisk(Path file, String format) {
   }
 
   private static String start(Path file, int bytes) throws IOException {
-    try (InputStream in = Files.newInputStream(file)) {
+    return start(file, 0, bytes);
+  }
+
+  private static String start(Path file, long offset, int bytes) throws IOException {
+    try (SeekableByteChannel channel = Files.newByteChannel(file)) {
+      InputStream in = Channels.newInputStream(channel.position(offset));
       return new String(in.readNBytes(bytes), ISO_8859_1);
     }
   }
 
   /** Refuses a file that would make qemu-img open anything outside its folder. */
   void requireConfined() throws IOException {
-    String start = start(file, MAX_DESCRIPTOR_BYTES + 1);
+    String start = start(file, slice.map(Drive.Range::start).orElse(0L), MAX_DESCRIPTOR_BYTES + 1);
     ByteBuffer header =
         ByteBuffer.allocate(SAMPLE_BYTES)
             .put(ISO_8859_1.encode(start).limit(Math.min(start.length(), SAMPLE_BYTES)));
@@ -169,28 +183,49 @@ public record ForeignDisk(Path file, String format) {
       throw refusal(
           "its data lies in another file; if you trust it, make one file of both with qemu-img convert");
     } else if (format.equals("vmdk") && start.startsWith(SPARSE_VMDK)) {
-      requireOwnData(file);
+      requireOwnData(file, start);
     } else if (format.equals("vmdk")) {
+      requireUnpacked();
       if (start.length() > MAX_DESCRIPTOR_BYTES) {
         throw refusal("expected a VMDK's descriptor of at most 1 MiB, found a larger file");
       }
       for (MatchResult extent : EXTENT.matcher(start).results().toList()) {
-        requireOwnData(neighbour(new String(extent.group(1).getBytes(ISO_8859_1), UTF_8)));
+        Path part = neighbour(new String(extent.group(1).getBytes(ISO_8859_1), UTF_8));
+        requireOwnData(part, start(part, CAPACITY + Long.BYTES));
       }
     }
   }
 
-  private void requireOwnData(Path part) throws IOException {
-    String start = start(part, CAPACITY + Long.BYTES);
-    if (start.startsWith(SPARSE_VMDK) && start.chars().skip(CAPACITY).allMatch(it -> it == 0)) {
+  private void requireUnpacked() {
+    if (slice.isPresent()) {
+      throw refusal(
+          "a disk in it has several files; unpack the archive with tar, and name its .ovf");
+    }
+  }
+
+  private void requireOwnData(Path part, String start) {
+    if (start.startsWith(SPARSE_VMDK)
+        && start.chars().skip(CAPACITY).limit(Long.BYTES).allMatch(it -> it == 0)) {
       throw refusal(
           "%s has no data of its own; convert the disk with qemu-img if you trust it"
               .formatted(part.getFileName()));
     }
   }
 
+  /**
+   * The backing file of this one. libvirt's snapshots name theirs by a path of the old computer, so
+   * a file with the same name in this folder counts.
+   */
+  Path backingFile(String name) throws IOException {
+    requireUnpacked();
+    String last = name.substring(name.lastIndexOf('/') + 1);
+    boolean isHere =
+        last.matches("[^\\p{Cntrl}]+") && Files.isRegularFile(file.resolveSibling(last));
+    return neighbour(isHere ? last : name);
+  }
+
   /** A file that this one names. It must lie in the same folder, also after all links. */
-  Path neighbour(String name) throws IOException {
+  private Path neighbour(String name) throws IOException {
     String shown = name.replaceAll("\\p{Cntrl}", "?");
     Path folder = file.toAbsolutePath().getParent().toRealPath();
     Path named = name.matches("[^:\\p{Cntrl}\ufffd]{1,500}") ? folder.resolve(name) : folder;

@@ -34,11 +34,16 @@ record LimitedProgram(int exitCode, List<String> lines) {
     boolean onLine(String line) throws IOException;
   }
 
+  /** Returns a process that ends with the thread that starts it. */
+  static ProcessBuilder tied(List<String> command) {
+    Stream<String> line =
+        Stream.concat(Stream.of("setpriv", "--pdeathsig", "KILL"), command.stream());
+    return new ProcessBuilder(line.toList()).redirectErrorStream(true);
+  }
+
   static LimitedProgram run(List<String> command, Duration limit, Listener listener)
       throws IOException, InterruptedException {
-    List<String> tied =
-        Stream.concat(Stream.of("setpriv", "--pdeathsig", "KILL"), command.stream()).toList();
-    Process process = new ProcessBuilder(tied).redirectErrorStream(true).start();
+    Process process = tied(command).start();
     CompletableFuture<Process> end =
         process.onExit().orTimeout(limit.toSeconds(), TimeUnit.SECONDS);
     var unused = end.whenComplete((ended, timeout) -> process.toHandle().destroyForcibly());

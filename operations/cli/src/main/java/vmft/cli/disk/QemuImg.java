@@ -2,25 +2,36 @@ package vmft.cli.disk;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import vmft.core.Failure;
 import vmft.core.VmftException;
+import vmft.device.disk.DiskConfig;
+import vmft.device.disk.Drive;
 import vmft.host.volume.Reserve;
 import vmft.json.Json;
-import vmft.nbd.store.DiskCopy;
+import vmft.nbd.NbdUri;
+import vmft.nbd.client.ClientSettings;
+import vmft.nbd.store.BlockStore;
+import vmft.nbd.store.RemoteStore;
 
 /**
- * Makes a raw copy of a {@link ForeignDisk}. qemu-img is told each file and its format, so it
- * guesses none.
+ * A {@link ForeignDisk} with its backing files, as QEMU's tools read it. They are told each file
+ * and its format, so they guess none.
+ *
+ * @param bytes its size for a guest
+ * @param options in QEMU's syntax for block devices
+ * @param isInUse whether another program writes to it, such as the old hypervisor
  */
-public final class QemuImg {
+record QemuImg(ForeignDisk disk, long bytes, Map<String, Object> options, boolean isInUse) {
   private static final int MAX_BACKING_FILES = 32;
   private static final long MAX_BYTES = 16L << 40;
 
@@ -41,70 +52,47 @@ public final class QemuImg {
   private record Info(
       @JsonProperty("virtual-size") long bytes,
       @JsonProperty("backing-filename") String backingFile,
-      @JsonProperty("backing-filename-format") String backingFormat) {}
-
-  /** A disk in QEMU's syntax for block devices, with its backing files. */
-  private record Chain(long bytes, Map<String, Object> options) {}
-
-  private QemuImg() {}
+      @JsonProperty("backing-filename-format") String backingFormat,
+      @JsonProperty("dirty-flag") Boolean isDirty) {}
 
   /**
-   * @param target an empty file. It stays sparse
    * @throws VmftException with one line if the disk is refused
    */
-  public static void copy(Path source, Path target, DiskCopy.Progress progress)
-      throws IOException, InterruptedException {
-    ForeignDisk disk = ForeignDisk.of(source);
-    Chain chain = chainOf(disk, MAX_BACKING_FILES);
+  static QemuImg open(ForeignDisk disk) throws IOException, InterruptedException {
+    QemuImg chain = open(disk, MAX_BACKING_FILES);
     if (chain.bytes <= 0 || chain.bytes > MAX_BYTES) {
       throw disk.refusal("expected a disk of up to 16 TiB, found %d bytes".formatted(chain.bytes));
     }
-    LimitedProgram.Listener shows =
-        line -> {
-          Reserve.require(target.getParent(), 0);
-          Matcher share = PROGRESS.matcher(line);
-          if (share.matches()) {
-            progress.at(
-                (long) (Double.parseDouble(share.group(1)) / 100 * chain.bytes), chain.bytes, "");
-          }
-          return !share.matches();
-        };
-    String from = "json:" + Json.line(chain.options);
-    requireSuccess(
-        disk,
-        run(
-            COPY_TIMEOUT,
-            shows,
-            "convert",
-            "-p",
-            "-t",
-            "writeback",
-            "-O",
-            "raw",
-            from,
-            target.toString()));
+    return chain;
   }
 
-  private static Chain chainOf(ForeignDisk disk, int filesLeft)
+  private static QemuImg open(ForeignDisk disk, int filesLeft)
       throws IOException, InterruptedException {
     disk.requireConfined();
     Map<String, Object> options = new LinkedHashMap<>();
     options.put("driver", disk.format());
-    String driver = disk.file().toFile().isFile() ? "file" : "host_device";
-    options.put(
-        "file", Map.of("driver", driver, "filename", disk.file().toAbsolutePath().toString()));
+    Map<String, Object> file = file(disk.file());
+    options.put("file", disk.slice().map(it -> slice(file, it)).orElse(file));
     if (disk.format().equals("qcow2") || disk.format().equals("vmdk")) {
       options.put("backing", "");
     }
-    String alone = "json:" + Json.line(options);
-    LimitedProgram answer =
-        requireSuccess(disk, run(CHECK_TIMEOUT, line -> true, "info", "--output=json", alone));
+    LimitedProgram answer = run(CHECK_TIMEOUT, _ -> true, "info", "--output=json", name(options));
+    boolean isInUse =
+        answer.lines().stream().anyMatch(it -> it.contains("Is another process using"));
+    if (isInUse) {
+      options.put("force-share", true);
+      answer = run(CHECK_TIMEOUT, _ -> true, "info", "--output=json", name(options));
+    }
+    List<String> lines = requireSuccess(disk, answer).lines();
     Info info =
         Json.read(
-                String.join("", answer.lines().stream().dropWhile(it -> !it.equals("{")).toList()),
+                String.join("", lines.stream().dropWhile(it -> !it.equals("{")).toList()),
                 Info.class)
             .orElseThrow(() -> disk.refusal("qemu-img cannot describe it"));
-    if (run(CHECK_TIMEOUT, line -> false, "check", alone).exitCode() == CORRUPT) {
+    // The counts of references in a dirty image are only late, and reading needs none.
+    if (!isInUse
+        && !Boolean.TRUE.equals(info.isDirty)
+        && run(CHECK_TIMEOUT, _ -> false, "check", name(options)).exitCode() == CORRUPT) {
       throw disk.refusal(
           "it is cut short or damaged; copy it again, or see: qemu-img check " + disk.file());
     }
@@ -114,14 +102,86 @@ public final class QemuImg {
             "expected at most %d backing files, found more or a circle"
                 .formatted(MAX_BACKING_FILES));
       }
-      Path next = disk.neighbour(info.backingFile);
+      Path next = disk.backingFile(info.backingFile);
       ForeignDisk backing =
           info.backingFormat == null
               ? ForeignDisk.of(next)
               : new ForeignDisk(next, info.backingFormat);
-      options.put("backing", chainOf(backing, filesLeft - 1).options);
+      QemuImg below = open(backing, filesLeft - 1);
+      options.put("backing", below.options);
+      isInUse |= below.isInUse;
     }
-    return new Chain(info.bytes, options);
+    return new QemuImg(disk, info.bytes, options, isInUse);
+  }
+
+  private static Map<String, Object> file(Path path) {
+    String driver = path.toFile().isFile() ? "file" : "host_device";
+    return Map.of("driver", driver, "filename", path.toAbsolutePath().toString());
+  }
+
+  private static Map<String, Object> slice(Map<String, Object> file, Drive.Range range) {
+    long bytes = Math.ceilDiv(range.bytes(), DiskConfig.SECTOR_BYTES) * DiskConfig.SECTOR_BYTES;
+    return Map.of("driver", ForeignDisk.RAW, "offset", range.start(), "size", bytes, "file", file);
+  }
+
+  private static String name(Map<String, Object> options) {
+    return "json:" + Json.line(options);
+  }
+
+  /**
+   * Copies the disk into a file that has only zeros there. It stays sparse.
+   *
+   * @param progress gets the bytes that are done
+   */
+  void copyTo(Path target, long offset, LongConsumer progress)
+      throws IOException, InterruptedException {
+    LimitedProgram.Listener shows =
+        line -> {
+          Reserve.require(target.getParent(), 0);
+          Matcher share = PROGRESS.matcher(line);
+          if (share.matches()) {
+            progress.accept((long) (Double.parseDouble(share.group(1)) / 100 * bytes));
+          }
+          return !share.matches();
+        };
+    String to = name(slice(file(target), new Drive.Range(offset, bytes)));
+    String[] convert = {
+      "convert", "-p", "-t", "writeback", "-n", "--target-is-zero", "-O", "raw", name(options), to
+    };
+    requireSuccess(disk, run(COPY_TIMEOUT, shows, convert));
+  }
+
+  /**
+   * Opens the disk without a copy. It never changes: what is written goes to a file without a name.
+   *
+   * @param scratch the folder for that file
+   */
+  BlockStore overlay(Path scratch) throws IOException {
+    Path socket = Files.createTempDirectory("vmft-disk").resolve("socket");
+    ProcessBuilder builder =
+        LimitedProgram.tied(
+            List.of(
+                "prlimit",
+                MAX_MEMORY,
+                "qemu-nbd",
+                "--snapshot",
+                "--socket=" + socket,
+                name(options)));
+    builder.environment().put("TMPDIR", scratch.toString());
+    Process server = builder.redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
+    try {
+      ClientSettings settings = ClientSettings.defaults().withOpenTimeout(CHECK_TIMEOUT);
+      RemoteStore store = RemoteStore.open(NbdUri.ofSocketFile(socket), false, settings, _ -> {});
+      // The server ends with its client, and the client would wait for a new server.
+      var _ = server.onExit().thenRun(store::close);
+      return store;
+    } catch (IOException e) {
+      server.destroyForcibly();
+      throw e;
+    } finally {
+      Files.deleteIfExists(socket);
+      Files.delete(socket.getParent());
+    }
   }
 
   private static LimitedProgram run(

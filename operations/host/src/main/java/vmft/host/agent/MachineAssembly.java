@@ -155,7 +155,14 @@ record MachineAssembly(
         DurableFile.resize(image, blueprint.volume().get().bytes());
       }
       Volume volume = Volume.open(filesOf(copy.get()), term, Ports.forService(address), tls());
-      return new Disk(volume, Optional.of(volume.kind()), volume.uri().toString());
+      try {
+        RemoteDisk kind = volume.kind().with(blueprint.drives());
+        return new Disk(volume, Optional.of(kind), volume.uri().toString());
+      } catch (IllegalArgumentException e) {
+        volume.close();
+        throw new IOException(
+            "%s is no volume of this machine: %s".formatted(image, e.getMessage()), e);
+      }
     }
     if (blueprint.hasSeparateDisks()) {
       NbdUri server = ownServer().uri();

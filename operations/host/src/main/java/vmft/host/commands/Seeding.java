@@ -71,7 +71,11 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
         var unused =
             config.withDisk(
                 new RemoteDisk(
-                    RemoteDisk.Use.SEPARATE, blueprint.volume().get().bytes(), true, "volume"));
+                    RemoteDisk.Use.SEPARATE,
+                    blueprint.volume().get().bytes(),
+                    true,
+                    "volume",
+                    blueprint.drives()));
       }
     } catch (IllegalArgumentException e) {
       throw new VmftException(Failure.BAD_INPUT, e.getMessage(), e);
@@ -136,6 +140,11 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
       return;
     }
     try (BlockStore content = Disks.open(() -> FileStore.open(sources.volumeContent(), true))) {
+      if (!sources.isDisposable() && !blueprint.drives().canBe(content.bytes())) {
+        throw VmftException.badInput(
+            "%s is only one of the machine's disks; name its description, and each file with --disk-file",
+            sources.volumeContent());
+      }
       if (content.bytes() > volume.bytes()) {
         throw VmftException.badInput(
             "%s has %d bytes, more than the volume %s; give --volume a larger size",

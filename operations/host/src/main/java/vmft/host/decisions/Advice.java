@@ -399,6 +399,10 @@ public final class Advice {
     if (setting == Setting.GUEST) {
       return "another guest";
     }
+    if (setting == Setting.DISK_SIZES
+        || (setting == Setting.VOLUME && blueprint.get(Setting.DRIVES).isPresent())) {
+      return "a smaller disk";
+    }
     if (setting == Setting.DURABLE) {
       return blueprint.isDurable() ? "--durable" : "no --durable";
     }

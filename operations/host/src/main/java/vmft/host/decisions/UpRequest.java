@@ -8,6 +8,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import vmft.host.records.Blueprint;
 import vmft.host.records.BootWish;
+import vmft.host.records.DiskSizes;
 import vmft.host.records.SearchDomains;
 import vmft.host.records.Setting;
 import vmft.net.LoopbackPorts;
@@ -164,6 +165,7 @@ public record UpRequest(
     return given.keySet().stream()
         .filter(setting -> setting != Setting.LAN && !isLocal(setting, blueprint))
         .filter(setting -> !given.get(setting).equals(valueIn(blueprint, setting)))
+        .filter(setting -> restores || !DiskSizes.areMet(setting, given.get(setting), blueprint))
         .filter(setting -> setting != Setting.APPEND || !lacksOnlySearchDomains(blueprint))
         .sorted()
         .toList();
@@ -183,6 +185,8 @@ public record UpRequest(
           default -> null;
         };
     return switch (setting) {
+      case VOLUME ->
+          blueprint.get(Setting.DRIVES).isPresent() ? null : blueprint.get(setting).orElse(null);
       case WISH -> BootWish.of(blueprint).map(BootWish::word).orElse(null);
       case APPEND -> blueprint.get(setting).map(BootWish::remove).orElse(null);
       default -> blueprint.get(setting).orElse(usual);
@@ -225,6 +229,12 @@ public record UpRequest(
             settings.put(setting, value);
           }
         });
+    // The division of a volume changes only with its content.
+    Blueprint ofVolume = restores ? base : old;
+    settings.compute(Setting.DRIVES, (_, _) -> ofVolume.settings().get(Setting.DRIVES));
+    if (old.get(Setting.DRIVES).isPresent()) {
+      settings.compute(Setting.VOLUME, (_, _) -> ofVolume.settings().get(Setting.VOLUME));
+    }
     boolean bringsRelease =
         takesGuest
             && (hasOtherGuestThan(old)
@@ -249,12 +259,14 @@ public record UpRequest(
           Setting.APPEND, (key, typed) -> SearchDomains.add(typed, SearchDomains.of(origin)));
     }
     chosen.addAll(given.keySet());
-    chosen.remove(Setting.WISH);
+    chosen.removeAll(Set.of(Setting.WISH, Setting.DISK_SIZES));
     Optional<BootWish> wish =
         Optional.ofNullable(settings.remove(Setting.WISH))
             .map(BootWish::new)
             .or(() -> BootWish.of(bringsRelease ? base : anew ? BootWish.fulfilled(old) : old));
-    Blueprint next = new Blueprint(old.life(), old.formerLives(), base.files(), settings, chosen);
+    Blueprint next =
+        DiskSizes.apply(
+            given, new Blueprint(old.life(), old.formerLives(), base.files(), settings, chosen));
     return wish.map(it -> it.in(next)).orElse(next);
   }
 

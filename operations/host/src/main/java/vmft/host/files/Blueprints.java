@@ -64,6 +64,7 @@ public final class Blueprints {
     if (config.semihosting()) {
       settings.put(Setting.SEMIHOSTING, Setting.YES);
     }
+    config.uuid().ifPresent(it -> settings.put(Setting.UUID, it));
     if (config.disk().orElse(null) instanceof ImageDisk image) {
       settings.put(Setting.DISK, image.canonicalText());
     }
@@ -134,6 +135,7 @@ public final class Blueprints {
             .withSemihosting(blueprint.get(Setting.SEMIHOSTING).isPresent())
             .withHarts(Integer.parseInt(text(blueprint, Setting.HARTS)))
             .withSlots(slots(blueprint))
+            .withUuid(blueprint.get(Setting.UUID))
             .withConsole(MachineConfig.Console.of(text(blueprint, Setting.CONSOLE_DEVICE)));
     config = image.map(config::withDisk).orElse(config);
     return blueprint.get(Setting.NO_REBOOT).isPresent() ? config.withoutRestart() : config;

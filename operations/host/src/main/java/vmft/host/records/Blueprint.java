@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import vmft.device.Words;
+import vmft.device.disk.Drives;
 import vmft.json.Json;
 import vmft.machine.Architecture;
 import vmft.machine.MachineConfig;
@@ -82,6 +83,8 @@ public record Blueprint(
           && !keep().isNegative()
           && lan().map(Lan::mtu).orElse(1) > 0
           && ports().size() <= MAX_PORTS
+          && (drives().all().isEmpty()
+              || drives().bytes() == volume().map(VolumeSetting::bytes).orElse(0L))
           && volume().map(VolumeSetting::bytes).orElse(1L) > 0;
     } catch (IllegalArgumentException e) {
       return false;
@@ -131,6 +134,11 @@ public record Blueprint(
 
   public Optional<VolumeSetting> volume() {
     return get(Setting.VOLUME).map(VolumeSetting::parse);
+  }
+
+  /** Returns the disks that its volume consists of; none if it is one disk. */
+  public Drives drives() {
+    return Drives.parse(get(Setting.DRIVES).orElse(""));
   }
 
   public Architecture architecture() {

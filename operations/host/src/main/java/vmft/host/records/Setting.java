@@ -44,6 +44,11 @@ public enum Setting {
   // These settings apply if the guest is a disk. The card's name replaces the one in VIRTIO.
   BOOT_ENTRY("--boot-entry"),
   CARD_NAME("--card-name"),
+  /** How the volume is divided into disks; see {@link vmft.device.disk.Drives#text}. */
+  DRIVES("its disks"),
+  UUID("its UUID"),
+  /** Only a request has this setting; see {@link DiskSizes}. */
+  DISK_SIZES("--disk-size"),
   /** A {@link BootWish}. Only a request has this setting; a blueprint has it in {@link #APPEND}. */
   WISH("its release");
 

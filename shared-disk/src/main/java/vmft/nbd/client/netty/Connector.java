@@ -1,8 +1,12 @@
 package vmft.nbd.client.netty;
 
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoop;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.Future;
+import java.net.UnixDomainSocketAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -106,7 +110,25 @@ final class Connector {
     }
     ServerConnection connection = new ServerConnection(uri, export, settings.contexts(), tls, this);
     current = connection;
-    Sockets.client(
+    connect(connection)
+        .addListener(done -> {
+          if (!done.isSuccess()) {
+            connection.onConnectFailed(done.cause());
+          }
+        });
+    loop.schedule(
+        () -> checkAgreed(connection), settings.connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  private ChannelFuture connect(ServerConnection connection) {
+    if (uri.isSocketFile()) {
+      return new Bootstrap()
+          .group(loop)
+          .channel(NioDomainSocketChannel.class)
+          .handler(connection)
+          .connect(UnixDomainSocketAddress.of(uri.host()));
+    }
+    return Sockets.client(
             loop,
             settings.connectTimeout(),
             channel -> {
@@ -115,14 +137,7 @@ final class Connector {
               // next request.
               Sockets.probe(channel, /* idleSeconds= */ 10, /* intervalSeconds= */ 5);
             })
-        .connect(uri.host(), uri.port())
-        .addListener(done -> {
-          if (!done.isSuccess()) {
-            connection.onConnectFailed(done.cause());
-          }
-        });
-    loop.schedule(
-        () -> checkAgreed(connection), settings.connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
+        .connect(uri.host(), uri.port());
   }
 
   private void checkAgreed(ServerConnection connection) {

@@ -118,7 +118,7 @@ public final class NbdClient implements BlockClient {
     if (uri.tls()) {
       return Optional.of(settings.tls().clientContext());
     }
-    if (settings.tls().protects(server)) {
+    if (!uri.isSocketFile() && settings.tls().protects(server)) {
       throw new NbdException(
           Reason.UNFIT, uri + " is not encrypted; use nbds:// instead of nbd://");
     }
