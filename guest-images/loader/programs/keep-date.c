@@ -2,21 +2,19 @@
 //
 // The loader puts this program into the initrd, as the first process. It leaves a child behind, and becomes the initrd's own /init.
 // The child touches the date only when the real-time clock has leapt, so it does not compete with NTP.
+#include "first-process.h"
 #include "real-time-clock.h"
 
-enum { SYS_fork = 57, SYS_execve = 59, SYS_mkdir = 83, SYS_rmdir = 84, SYS_setsid = 112, SYS_mount = 165, SYS_umount2 = 166 };
-enum { O_CLOEXEC = 02000000, MNT_DETACH = 2 };
+enum { O_CLOEXEC = 02000000 };
 enum { LEAP_SECONDS = 3 };
 
 int main(int argc, char **argv);
 
-// The file stays open after its file system is gone. Returns whether there is such a clock.
+// Returns whether there is such a clock.
 static int open_clock(void) {
-  long is_new = system_call(SYS_mkdir, (long)"/sys", 0755, 0, 0, 0, 0) == 0;
-  system_call(SYS_mount, (long)"sysfs", (long)"/sys", (long)"sysfs", 0, 0, 0);
+  mount_at("/sys", "sysfs");
   rtc = (int)system_call(SYS_openat, AT_FDCWD, (long)RTC, O_RDONLY | O_CLOEXEC, 0, 0, 0);
-  system_call(SYS_umount2, (long)"/sys", MNT_DETACH, 0, 0, 0, 0);
-  if (is_new) system_call(SYS_rmdir, (long)"/sys", 0, 0, 0, 0, 0);
+  unmount("/sys");
   return rtc >= 0;
 }
 
@@ -37,6 +35,5 @@ int main(int argc, char **argv) {
       before = present;
     }
   }
-  argv[0] = "/init";
-  return (int)checked("/init", system_call(SYS_execve, (long)argv[0], (long)argv, (long)(argv + argc + 1), 0, 0, 0));
+  return (int)checked("/init", become("/init", argc, argv));
 }

@@ -44,6 +44,12 @@ class YourVmTest {
 
   @Test
   @Tag("campaign")
+  void proxmoxMachineKeepsItsDisksAndItsIdentity() throws Exception {
+    followWithDisk("scsi", List.of(YOUR_VM.getFirst(), RESOURCES.resolve("proxmox.md")));
+  }
+
+  @Test
+  @Tag("campaign")
   void largeMachineGetsABackupAndTakesOver() throws Exception {
     String commands =
         """
@@ -62,7 +68,11 @@ class YourVmTest {
       guide.run(List.of("../tools/make-disk", kind, disk.toString()));
     }
     guide.buildImage("--loader");
-    String fetch = "    a$ ln -s '%s' my.qcow2 && cp '%1$s.key' $FOLDER/key%n".formatted(disk);
+    String description =
+        Files.exists(Path.of(disk + ".conf"))
+            ? "cp --sparse=always '%s'* . && sed 's/^name:.*/name: my/' '%1$s.conf' >100.conf"
+            : "cp --sparse=always '%s' my.qcow2 && printf 'name: my\\nmemory: 1024\\nscsi0: local:my.qcow2\\n' >100.conf";
+    String fetch = ("    a$ " + description + " && cp '%1$s.key' $FOLDER/key%n").formatted(disk);
     guide.follow(
         Stream.concat(
                 Stream.of(
