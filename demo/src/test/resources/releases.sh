@@ -111,9 +111,19 @@ PORT=$other_port RELEASE=broken refuses 'release 9 runs again' up --memory 320
 
 # A restore brings code and data of one moment, and destroys nothing.
 in_service db 'busybox rm /data/dump'
-says 'set aside, in .*/before-' vmft restore shop
+archives=$(vmft archives shop | wc -l)
+vmft restore shop --as earlier
+vmft cp --service db earlier:/data/dump dump
+[[ $(<dump) == teapot && $(get release) == 3 ]]
+vmft stop earlier && vmft remove earlier --discard
+"$launcher" restore shop >said 2>&1 </dev/null &
+until grep -q 'set aside, in .*/before-' said; do kill -0 $!; sleep 0.05; done
+kill -KILL $!
+refuses 'repeat it: .*restore shop --at' up
+vmft restore shop
 [[ "$(get release) $(in_service db 'busybox cat /data/dump')" == '2 teapot' ]]
-test -s "$XDG_DATA_HOME"/vmft/local/machine-shop/before-*/volume.img
+find "$XDG_DATA_HOME"/vmft/local/machine-shop/before-* -name volume.img -size +0 | grep .
+[[ $(vmft archives shop | wc -l) == "$archives" ]]
 
 # Without --detach, too, a command changes only what it names, and keeps the history.
 vmft stop shop

@@ -2,6 +2,7 @@ package vmft.cli;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import vmft.core.VmftException;
@@ -22,7 +23,11 @@ final class ArchivesCommand extends RepositoryCommand {
     Repository repository = repository();
     List<Repository.Archive> archives = archivesIn(repository);
     Columns table = new Columns("ARCHIVE", "TIME", "RELEASE");
-    archives.forEach(it -> table.add(it.id(), text(it.time()), it.release()));
+    Optional<String> series = settings().map(it -> it.plan().series());
+    for (Repository.Archive it : archives) {
+      boolean isForeign = series.filter(own -> !own.equals(it.series())).isPresent();
+      table.add(it.id(), text(it.time()), it.release() + (isForeign ? " (" + FOREIGN + ")" : ""));
+    }
     println(
         archives.isEmpty()
             ? "%s has no archive of %s yet.".formatted(repository, name)

@@ -252,6 +252,7 @@ abstract class LifecycleCommand extends Subcommand {
 
     @Override
     String onThisComputer(LocalMachine machine) throws IOException, InterruptedException {
+      machine.requireNoRestore();
       if (machine.state().isEmpty() && machine.owner().isEmpty()) {
         throw VmftException.badInput(
             "%s has only its volume; repeat the command that has started it", machine.name());

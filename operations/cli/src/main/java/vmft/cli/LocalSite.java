@@ -24,6 +24,7 @@ record LocalSite(boolean anotherOne, Optional<Path> logs) implements UpSite {
   @Override
   public int run(UpArguments up) throws InterruptedException {
     up.checkForThisComputer();
+    LocalMachine.named(up.name()).requireNoRestore();
     try {
       return UpSite.super.run(up);
     } catch (IOException e) {

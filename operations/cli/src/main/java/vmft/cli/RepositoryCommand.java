@@ -21,6 +21,9 @@ abstract class RepositoryCommand extends Subcommand {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss").withZone(ZoneId.systemDefault());
 
+  /** What an archive of another series may be. */
+  static final String FOREIGN = "perhaps of an earlier machine";
+
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the machine.")
   String name;
 

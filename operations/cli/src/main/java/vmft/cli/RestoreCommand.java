@@ -55,7 +55,11 @@ final class RestoreCommand extends RepositoryCommand {
   public Integer call() throws IOException, InterruptedException {
     String target = ListedHosts.requireName(other == null ? name : other);
     repository = repository();
-    archive = choose(archivesIn(repository), settings().map(it -> it.plan().series()));
+    Optional<String> series = settings().map(it -> it.plan().series());
+    archive = choose(archivesIn(repository), series);
+    if (series.filter(it -> !it.equals(archive.series())).isPresent()) {
+      note("WARNING: the archive %s is %s.".formatted(archive.id(), FOREIGN));
+    }
     println(
         isLocal()
             ? onThisComputer(LocalMachine.named(target))
@@ -68,6 +72,8 @@ final class RestoreCommand extends RepositoryCommand {
     Optional<Archive> byId = all.stream().filter(it -> it.id().equals(at)).findFirst();
     if (byId.isPresent()) {
       return byId.get();
+    } else if (at != null && at.matches("[0-9a-f]{8}")) {
+      throw VmftException.badInput("%s has no archive %s of %s", repository, at, name);
     }
     Instant limit = at == null ? Instant.MAX : PastTime.ofOption("--at", at);
     List<Archive> earlier =
@@ -132,6 +138,7 @@ final class RestoreCommand extends RepositoryCommand {
     try (FetchedArchive fetched = fetch(machine.path(), check)) {
       if (machine.exists()) {
         var _ = new LifecycleCommand.Stop().onThisComputer(machine);
+        machine.beginRestore(archive.id());
         note("Its present volume is set aside, in %s".formatted(machine.setAside(Instant.now())));
       }
       machine.setArchitecture(fetched.blueprint().architecture());
@@ -157,6 +164,7 @@ final class RestoreCommand extends RepositoryCommand {
   private String boot(Registry registry, String target, FetchedArchive fetched)
       throws IOException, InterruptedException {
     fetched.boot(registry, target, this::note);
+    LocalMachine.named(target).endRestore();
     ArchiveOperator archives = new ArchiveOperator(registry, target, this::note);
     Optional<ArchiveSettings> present = settings();
     if (other == null && present.isEmpty()) {

@@ -214,6 +214,7 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
       return runMachine();
     }
     LocalMachine machine = LocalMachine.named(name);
+    machine.requireNoRestore();
     LocalVolume kept = machine.volume();
     guest.check(volume);
     try (FolderLock lock = takeFromHosts(machine)) {

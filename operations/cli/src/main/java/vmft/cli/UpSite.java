@@ -33,7 +33,9 @@ sealed interface UpSite permits ListedSite, LocalSite {
     if (up.upOptions().archives().areGiven()) {
       if (!up.upOptions().detaches() || up.upOptions().isDry() || isTaken(up)) {
         throw VmftException.badInput(
-            "the options for archives need a machine with --detach, and no --dry-run");
+            up.upOptions().isDry()
+                ? "--dry-run cannot be combined with the options for archives"
+                : "the options for archives need a machine with --detach");
       }
       up.upOptions().archives().prepare(up.notes());
     }

@@ -29,6 +29,7 @@ import vmft.find.FoundMachine.Local;
 import vmft.host.commands.Checkup;
 import vmft.host.loops.MachineCommand;
 import vmft.host.records.Fleet;
+import vmft.host.records.Records;
 import vmft.local.LocalMachine;
 import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
@@ -277,6 +278,9 @@ public record Machines(
       return new VmftException(Failure.UNREACHABLE, list.failure().get());
     } else if (list.fleet().isPresent()) {
       return MachineCommand.noSuchMachine(name, list.fleet().get().names());
+    }
+    if (Records.MACHINE_NAME.matcher(name).matches()) {
+      LocalMachine.named(name).requireNoRestore();
     }
     List<String> names = others.get();
     return VmftException.badInput(

@@ -46,6 +46,7 @@ import vmft.trace.TraceException;
  * architecture of the guest that has last used the volume; without it, riscv64
  * archive.json see ArchiveSettings
  * before-TIME/ the volume and the hosts that a restore has set aside
+ * unrestored   the archive of a restore that has set those aside, and has not booted yet
  * logs/
  * hosts/a/     list, arbiter and machine folder of one host; also b and c
  * hosts/options, hosts/state, and the files of CrashWatch
@@ -308,6 +309,30 @@ public record LocalMachine(String name, Path path) {
     }
   }
 
+  /** Precedes {@link #setAside}, so that no command takes the empty folder for a new machine. */
+  public void beginRestore(String archive) throws IOException {
+    write(path.resolve("unrestored"), archive);
+  }
+
+  public void endRestore() throws IOException {
+    Files.deleteIfExists(path.resolve("unrestored"));
+  }
+
+  /**
+   * @throws VmftException if a restore has begun, and not ended
+   */
+  public void requireNoRestore() {
+    Optional<String> archive = read(path.resolve("unrestored"));
+    if (archive.isPresent()) {
+      throw VmftException.badInput(
+          Program.named(
+              "the restore of %s has not ended. If it was interrupted, repeat it: ./vmft restore %1$s --at %s. To give it up, delete %s"),
+          name,
+          archive.get(),
+          path.resolve("unrestored"));
+    }
+  }
+
   /** Returns the machine's state, or empty if it has no hosts. */
   public Optional<State> state() {
     return read(hostsFolder().resolve("state"))
@@ -347,7 +372,7 @@ public record LocalMachine(String name, Path path) {
             Program.named("removing %s deletes %s; if you want that: ./vmft remove %1$s --discard"),
             name,
             volume().exists()
-                ? "its volume " + volume().image()
+                ? "its volume %s, and any that a restore has set aside".formatted(volume().image())
                 : "its memory and disk in " + path);
       }
       deleteHosts();

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -34,9 +35,15 @@ import vmft.run.MachineOffer;
  * Makes one archive of a running machine, and records how that went.
  *
  * @param run the attempt that this host has won
+ * @param isRoutine whether only the schedule asks for it
  */
 record ArchiveJob(
-    Registry registry, Neighbours neighbours, String name, ArchivePlan plan, ArchiveRun run) {
+    Registry registry,
+    Neighbours neighbours,
+    String name,
+    ArchivePlan plan,
+    ArchiveRun run,
+    boolean isRoutine) {
   /** The interval at which the host says that it is still at work. */
   private static final Duration HEARTBEAT = MachineRecord.LOST.dividedBy(5);
 
@@ -53,7 +60,7 @@ record ArchiveJob(
       ArchiveRun end = attempt();
       notes.accept(
           end.failure().isEmpty()
-              ? name + " has a new archive."
+              ? name + " has a current archive."
               : "WARNING: the archive of %s has failed: %s".formatted(name, end.failure()));
       var _ = registry.write(registry.records().archiveRun(name, end));
     } catch (IOException | InterruptedException _) {
@@ -100,6 +107,18 @@ record ArchiveJob(
             .orElseThrow(
                 () -> new IOException("no host that is up has its password; repeat up --archive"))
             .repository();
+    if (isRoutine && run.last() == 0) {
+      // The arbiter may be new, as after a restore. An early archive would cost the oldest one.
+      OptionalLong recent =
+          repository.archivesOf(name).stream()
+              .filter(it -> it.series().equals(plan.series()))
+              .mapToLong(it -> it.time().getEpochSecond())
+              .filter(it -> Math.abs(now() - it) < plan.seconds())
+              .max();
+      if (recent.isPresent()) {
+        return run.ended(now(), recent.getAsLong(), "");
+      }
+    }
     String remark = "";
     Optional<RunningServices> services = Optional.empty();
     try {
@@ -112,12 +131,14 @@ record ArchiveJob(
             OutputStream.nullOutputStream());
       }
     } catch (GuestCommand.Refused | VmftException e) {
-      remark = "the archive may lack its dump: " + e.getMessage(); // its volume is still of use
+      remark = "it has the volume, but may lack its dump: " + e.getMessage();
     }
     long moment = now();
-    store(repository, services.map(it -> it.state().releases().current()));
+    store(repository, services.map(it -> it.state().releases().current()), moment);
     try {
-      repository.prune(plan.series(), plan.keep());
+      if (remark.isEmpty()) { // otherwise the older archives may be the better ones
+        repository.prune(plan.series(), plan.keep());
+      }
     } catch (Restic.Failed e) {
       // Another machine may be using the repository. The next archive prunes again.
       remark = e.getMessage().contains("locked") ? remark : "old archives stay: " + e.getMessage();
@@ -125,7 +146,8 @@ record ArchiveJob(
     return run.ended(now(), moment, remark);
   }
 
-  private void store(Repository repository, Optional<Long> release) throws IOException {
+  private void store(Repository repository, Optional<Long> release, long moment)
+      throws IOException {
     MachineRecord machine = registry.readMachine(name);
     HostAndPort live =
         machine.holder().address().orElseThrow(() -> new IOException("the machine does not run"));
@@ -149,7 +171,8 @@ record ArchiveJob(
               plan.seconds(),
               plan.keep());
       Path guest = MachineFolder.of(registry.hosts(), name).guest(blueprint);
-      repository.add(name, plan.series(), release, it -> ArchiveTar.write(head, guest, volume, it));
+      repository.add(
+          name, plan.series(), release, moment, it -> ArchiveTar.write(head, guest, volume, it));
     }
   }
 

@@ -110,7 +110,14 @@ public final class ArchiveLoop implements Runnable {
       busy.add(name);
       threads.execute(() -> {
         try {
-          new ArchiveJob(registry, neighbours, name, archiving.plan(), run).run(threads, notes);
+          new ArchiveJob(
+                  registry,
+                  neighbours,
+                  name,
+                  archiving.plan(),
+                  run,
+                  archiving.run().state() == ArchiveRun.State.ENDED)
+              .run(threads, notes);
         } finally {
           busy.remove(name);
         }

@@ -72,6 +72,12 @@ public record ArchiveOperator(Registry registry, String name, Consumer<String> p
         .write(MachineFolder.archiveSettings(registry.hosts(), name));
     record(next);
     awaitOtherHosts(fleet, next);
+    ArchiveRun last = registry.read(name).archives(name).run();
+    if (!last.failure().isEmpty() && !last.isUnderWay()) { // the new settings may mend it
+      var _ =
+          registry.write(
+              registry.records().archiveRun(name, last.wanted(Instant.now().getEpochSecond())));
+    }
     progress.accept(
         "%s gets an archive every %s in %s, and keeps the last %d."
             .formatted(name, next.every(), repository, next.keep()));

@@ -6,6 +6,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +24,10 @@ import vmft.json.Json;
  *     and the keys of its storage
  */
 public record Repository(Map<String, String> variables) {
+  /** A time as restic takes it; see {@link Restic} for its zone. */
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss").withZone(ZoneOffset.UTC);
+
   public static final String ADDRESS = "RESTIC_REPOSITORY";
   public static final String PASSWORD = "RESTIC_PASSWORD";
 
@@ -97,10 +103,20 @@ public record Repository(Map<String, String> variables) {
         .toList();
   }
 
-  /** Adds an archive, unless the content fails or this process dies. */
-  void add(String machine, String series, Optional<Long> release, DurableFile.Content content)
+  /**
+   * Adds an archive, unless the content fails or this process dies. It then reads the archive back,
+   * because restic reuses stored data without looking at it.
+   *
+   * @param moment before the content's own, in seconds since 1970
+   */
+  void add(
+      String machine,
+      String series,
+      Optional<Long> release,
+      long moment,
+      DurableFile.Content content)
       throws IOException {
-    Instant began = Instant.now();
+    Instant time = Instant.ofEpochSecond(moment);
     String tags =
         MACHINE
             + machine
@@ -112,15 +128,28 @@ public record Repository(Map<String, String> variables) {
         Restic.startWithInput(
             variables,
             List.of(
-                "backup", "--stdin", "--stdin-filename=" + FILE, "--host=vmft", "--tag=" + tags))) {
+                "backup",
+                "--stdin",
+                "--stdin-filename=" + FILE,
+                "--host=vmft",
+                "--tag=" + tags,
+                "--time=" + TIME.format(time)))) {
       OutputStream input = restic.input();
       content.writeTo(input);
       input.close();
       restic.finish();
     }
     // If a share is unmounted meanwhile, restic continues in the empty folder, and succeeds.
-    if (archivesOf(machine).stream().allMatch(it -> it.time.isBefore(began))) {
-      throw new Restic.Failed("the repository lacks the new archive");
+    Archive added =
+        archivesOf(machine).stream()
+            .filter(it -> it.time.equals(time) && it.series.equals(series))
+            .findAny()
+            .orElseThrow(() -> new Restic.Failed("the repository lacks the new archive"));
+    try {
+      var _ = read(added, in -> in);
+    } catch (Restic.Failed e) {
+      throw new Restic.Failed(
+          "it cannot be read back; see restic check --read-data. " + e.getMessage());
     }
   }
 

@@ -64,6 +64,7 @@ final class Restic implements AutoCloseable {
     ProcessBuilder builder = new ProcessBuilder(line).redirectError(errors().toFile());
     builder.environment().keySet().removeIf(it -> it.startsWith("RESTIC_"));
     builder.environment().putAll(variables);
+    builder.environment().put("TZ", "UTC");
     process = builder.start();
     if (!takesInput) {
       process.getOutputStream().close();

@@ -101,12 +101,12 @@ class RepositoryTest {
     Repository repository = repository("right");
     assertThat(repository.openOrCreate()).isTrue();
     assertThatThrownBy(repository("wrong")::openOrCreate).hasMessageContaining("wrong password");
-    repository.add("db", "other", Optional.empty(), out -> out.write(tar()));
+    repository.add("db", "other", Optional.empty(), 1000, out -> out.write(tar()));
     long first = storedBytes();
-    repository.add("db", "own", Optional.of(7L), out -> out.write(tar()));
+    repository.add("db", "own", Optional.of(7L), 2000, out -> out.write(tar()));
     assertThat(storedBytes() - first).isLessThan(first / 100);
 
-    repository.add("db", "own", Optional.of(8L), out -> out.write(tar()));
+    repository.add("db", "own", Optional.of(8L), 3000, out -> out.write(tar()));
     repository.prune("own", 1);
     List<Repository.Archive> archives = repository.archivesOf("db");
     assertThat(archives).map(it -> it.series() + it.release()).containsExactly("other", "own8");
@@ -133,6 +133,9 @@ class RepositoryTest {
     assertThatThrownBy(() -> FetchedArchive.of(repository, archives.getLast(), home, true, _ -> {}))
         .hasMessageMatching("nothing has changed, .* restic says: .*verification failed.*");
     assertThat(home.resolve("restoring/files")).doesNotExist();
+    assertThatThrownBy(
+            () -> repository.add("db", "own", Optional.empty(), 9000, out -> out.write(tar())))
+        .hasMessageContaining("cannot be read back");
   }
 
   @Test
@@ -144,6 +147,7 @@ class RepositoryTest {
                 "db",
                 "own",
                 Optional.empty(),
+                4000,
                 out -> {
                   out.write(data);
                   out.flush();
@@ -156,6 +160,36 @@ class RepositoryTest {
         .isInstanceOf(IOException.class);
 
     assertThat(repository.archivesOf("db")).isEmpty();
+  }
+
+  /** Needs root, and restic repeats its writes for a minute. */
+  @Test
+  @Tag("campaign")
+  void fullRepositoryKeepsItsArchives() throws Exception {
+    String mount = Files.createDirectory(folder.resolve("repository")).toString();
+    assertThat(
+            new ProcessBuilder("mount", "-t", "tmpfs", "-o", "size=8m", "small", mount)
+                .start()
+                .waitFor())
+        .isZero();
+    try {
+      Repository repository = repository("right");
+      var _ = repository.openOrCreate();
+      repository.add("db", "own", Optional.of(1L), 5000, out -> out.write(tar()));
+      byte[] more = new byte[16 << 20];
+      new Random(2).nextBytes(more);
+
+      assertThatThrownBy(
+              () -> repository.add("db", "own", Optional.of(2L), 6000, out -> out.write(more)))
+          .hasMessageMatching(".*no space left on device.*");
+
+      List<Repository.Archive> archives = repository.archivesOf("db");
+      assertThat(archives).hasSize(1);
+      FetchedArchive.of(repository, archives.getFirst(), folder.resolve("machine"), true, _ -> {})
+          .close();
+    } finally {
+      var _ = new ProcessBuilder("umount", mount).start().waitFor();
+    }
   }
 
   @Test
