@@ -23,18 +23,12 @@ pack() {
   qemu-img convert -f raw -O "${target##*.}" raw "$target"
 }
 
-# debian VARIABLE: a menu as update-grub writes it, and its grubenv.
+# A menu with a saved default.
 debian() {
-  printf '# GRUB Environment Block\nsaved_entry=older>old\n%s\n' "$1" | write boot/grub/grubenv
+  printf '# GRUB Environment Block\nsaved_entry=older>old\n' | write boot/grub/grubenv
   write boot/grub/grub.cfg <<'END'
 if [ -s $prefix/grubenv ]; then load_env; fi
-if [ "${next_entry}" ] ; then
-  set default="${next_entry}"
-  set next_entry=
-  save_env next_entry
-else
-  set default="${saved_entry}"
-fi
+set default="${saved_entry}"
 if [ x"${feature_menuentry_id}" = xy ]; then menuentry_id_option="--id"; fi
 function load_video { insmod all_video; }
 menuentry 'Memory test' --class x { linux16 /boot/missing; }
@@ -58,28 +52,34 @@ for version in 5.9 6.10; do
 done
 
 case $file in
-  saved.qcow2)
+  saved.*)
     printf 'auto lo ens18\niface ens18 inet static\n  address 10.1.1.7/24\n' | write etc/network/interfaces
-    debian '' && pack
+    debian && pack
     ;;
-  once.vmdk | i386.raw) debian 'next_entry=1>0' && pack ;;
-  red-hat.vhdx)
-    printf '[connection]\ninterface-name=enp1s0\n' | write etc/NetworkManager/system-connections/wired.nmconnection
-    echo 'insmod blscfg; blscfg' | write boot/grub2/grub.cfg
-    for name in 0-rescue:5.9 5.9:5.9 6.10:6.10; do echo "linux /vmlinuz-${name#*:}" | write "boot/loader/entries/id-${name%:*}.conf"; done
-    pack
+  i386.raw) debian && pack ;;
+  fstab.raw) echo 'LABEL=data /srv ext4 defaults' | write etc/fstab && debian && pack ;;
+  narrow.raw) # microcode precedes the compressed archive
+    mkdir -p initrd/usr/lib/modules/5.9 && touch initrd/usr/lib/modules/5.9/{virtio_pci,virtio_scsi,sd_mod}.ko
+    echo kernel/fs/ext4.ko >initrd/usr/lib/modules/5.9/modules.builtin
+    (cd initrd && echo usr | cpio --quiet -o -H newc && find . | cpio --quiet -o -H newc | gzip) | write boot/initrd
+    debian && sed -i 's,vmlinuz-5.9 ro;,& initrd /boot/initrd;,' tree/boot/grub/grub.cfg && pack
     ;;
-  extlinux.raw)
-    printf 'DEFAULT menu.c32\nLABEL a\n LINUX vmlinuz-6.10\nLABEL b\n MENU DEFAULT\n LINUX vmlinuz-5.9\n' | write boot/extlinux.conf
-    pack
+  *.ova)
+    debian && pack web-disk1.vmdk
+    head -c 1M /dev/urandom >second && qemu-img convert -O vmdk -o subformat=streamOptimized second web-disk2.vmdk
+    tar -cf "$file" -C "${0%/*}/descriptions" web.ovf -C "$PWD" web-disk{1,2}.vmdk
+    [[ $file != short.ova ]] || truncate -s -500K "$file"
     ;;
-  layered.qcow2) debian '' && pack base.vmdk && qemu-img create -q -f qcow2 -b base.vmdk -F vmdk "$file" ;;
+  layered.qcow2) debian && pack base.vmdk && qemu-img create -q -f qcow2 -b base.vmdk -F vmdk "$file" ;;
   windows.raw) partition 07 && mv raw "$file" ;;
   bsd.raw) partition a5 && mv raw "$file" ;;
   encrypted.raw) partition 83 && patch raw $((1 << 20)) 'LUKS\xba\xbe\0\1' && mv raw "$file" ;;
   installer.iso) patch raw 32768 '\1CD001\1' && patch raw 34816 '\xffCD001\1' && mv raw "$file" ;;
   blank.raw) mv raw "$file" ;;
-  short.*) debian '' && pack && truncate -s $(($(stat -c %s "$file") / 2)) "$file" ;;
+  flat.vmdk) qemu-img convert -O vmdk -o subformat=monolithicFlat raw "$file" && truncate -s 8M flat-flat.vmdk ;;
+  packed.raw.gz) gzip <raw >"$file" ;;
+  short.conf) echo 'scsi0: local-lvm:raw,size=32G' >"$file" ;;
+  short.*) debian && pack && truncate -s $(($(stat -c %s "$file") / 2)) "$file" ;;
   endless.raw)
     # shellcheck disable=SC2016  # for GRUB
     echo 'function f { f; }; a=x; while true; do a=$a$a; f; done' | write boot/grub/grub.cfg

@@ -28,7 +28,7 @@ import vmft.service.guest.GuestBuilder;
 @Command(
     name = "config",
     description = {
-      "Show what vmft understands of a Compose file, a virtual machine or the options of up.",
+      "Show what vmft understands of a Compose file, or of the options of up.",
       "",
       "It takes the options of '${vmft} up', and fetches, builds and starts nothing. Values of"
           + " variables stay hidden. With the name of a machine, it considers that machine's architecture."

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Mixin;
 import vmft.channel.HostAndPort;
 import vmft.control.ThisHost;
@@ -134,8 +135,18 @@ final class DiskClientOptions {
     return tls.machines(EventSink.human(System.err)::note);
   }
 
+  /** Opens a machine's volume to look at it. It may lack the last writes of a stopped one. */
+  Source peekAtMachine(String name) throws IOException {
+    Optional<LocalMachine> saved =
+        machines().folder(name).filter(it -> !it.hasRunningHosts() && !it.volume().exists());
+    Optional<Path> copy = saved.isEmpty() ? Optional.empty() : saved.get().volume().lastCopy();
+    return copy.isEmpty()
+        ? openMachine(name, List.of())
+        : new Source(FileStore.peek(copy.get()), saved.get().volume().drives());
+  }
+
   /** Opens the disk of a machine, or fails like a missing file if none has the name. */
-  Source openMachine(String word, List<String> contexts) {
+  private Source openMachine(String word, List<String> contexts) {
     LocalMachine local = machines().folder(word).orElse(null);
     if (local != null && !local.hasRunningHosts()) {
       if (local.owner().isPresent()) {

@@ -98,6 +98,9 @@ final class DiskCommand extends Subcommand {
       @Mixin DiskClientOptions options) {
     List<String> contexts = List.of(Extent.ALLOCATION);
     options.refuseCopyIntoMachine(from, to);
+    if (to.matches("(?i).*\\.(qcow2|vmdk|vhdx|vdi)")) {
+      note("WARNING: the copy is raw, whatever its name says; qemu-img converts it");
+    }
     try (DiskClientOptions.Source opened = options.openSource(from, contexts)) {
       BlockStore source = opened.store();
       if (source instanceof CheckedImage volume && !volume.hadTable()) {
@@ -138,6 +141,7 @@ final class DiskCommand extends Subcommand {
           "%s has several disks; expected the name of a file, such as %1$s.raw", from);
     }
     List<NewImage> images = new ArrayList<>();
+    List<String> files = new ArrayList<>();
     try {
       for (Drive drive : volume.drives().all()) {
         String file = to.replaceFirst("(\\.\\w+)?$", "-" + drive.name() + "$1");
@@ -148,12 +152,13 @@ final class DiskCommand extends Subcommand {
         requireSameSize(
             from, source, file, Math.max(source.bytes(), Path.of(file).toFile().length()));
         images.add(Disks.open(() -> NewImage.create(Path.of(file), source.bytes())));
-        out().print(file + ": ");
         copy(from, source, images.getLast().store(), verify, "no file has changed");
+        files.add(file);
       }
       for (NewImage image : images) {
         image.finish();
       }
+      println("The raw disks are " + String.join(", ", files));
     } finally {
       for (NewImage image : images) {
         image.close();

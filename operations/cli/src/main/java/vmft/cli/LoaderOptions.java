@@ -2,6 +2,7 @@ package vmft.cli;
 
 import java.nio.file.Path;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,7 +35,7 @@ final class LoaderOptions {
       paramLabel = "DISK=FILE|none",
       description =
           "For a description as the guest: the file of a disk, as in scsi0=/dev/pve/vm-100-disk-0, or none to leave it out. Repeatable (default: a file with the disk's old name in the description's folder).")
-  private Map<String, String> diskFiles = Map.of();
+  private List<String> diskFiles = List.of();
 
   @Option(
       names = "--cloud-init",
@@ -57,7 +58,15 @@ final class LoaderOptions {
   private boolean bootsAnyway;
 
   Map<String, String> diskFiles() {
-    return diskFiles;
+    Map<String, String> files = new HashMap<>();
+    for (String each : diskFiles) {
+      String[] sides = each.split("=", 2);
+      if (sides.length < 2 || files.put(sides[0], sides[1]) != null) {
+        throw VmftException.badInput(
+            "--disk-file: expected DISK=FILE, once for each disk, found '%s'", each);
+      }
+    }
+    return files;
   }
 
   boolean bootsAnyway() {

@@ -56,8 +56,7 @@ public final class MachineOptions {
       arity = "0..1",
       paramLabel = "GUEST",
       description =
-          "The name of a guest, such as hello, kv or linux-redis-server; a folder with a"
-              + " guest.properties; a kernel file (Linux Image, ELF or flat binary); a disk (raw, qcow2, VMDK or VHDX); or a description (Proxmox, libvirt or OVA). With --package, --container or --file, a new name.")
+          "A guest such as hello, kv or linux-redis-server; a folder with a guest.properties; a kernel (Linux Image, ELF or flat binary); or a virtual machine. With --package, --container or --file, a new name.")
   private String guest;
 
   @Mixin private FileOptions fileOptions;

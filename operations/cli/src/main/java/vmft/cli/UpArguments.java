@@ -1,7 +1,6 @@
 package vmft.cli;
 
 import java.io.IOException;
-import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import picocli.CommandLine.Model.OptionSpec;
@@ -178,9 +177,16 @@ record UpArguments(
    */
   UpArguments withDisk(boolean exists, boolean local) throws InterruptedException {
     if (exists && !upOptions.discardsDisk()) {
+      command.refuse(
+          option ->
+              (local || upOptions.detaches())
+                  && option.longestName().matches("--disk-file|--cloud-init|--ssh-key"),
+          Program.named(
+                  " is for a new machine, and %s exists. Leave it out, add --name, or first give up the present disks: ./vmft remove %1$s --discard")
+              .formatted(name()));
       command.note(
           Program.named(
-                  "%s exists, and keeps its own disk. For a new machine from %s, add --name, or first: ./vmft remove %1$s --discard")
+                  "%s exists, and keeps its own disk. For a second machine from %s, add --name.")
               .formatted(name(), machine.foreignMachine().orElseThrow()));
       return with(machine.withMachineOfDisk());
     } else if (upOptions.isDry()) {
@@ -201,7 +207,7 @@ record UpArguments(
     String entry = machine.loaderOptions().arguments();
     if (!entry.endsWith("=default")) {
       DiskClientOptions.Source volume =
-          DiskClientOptions.with(machine.devices()).openMachine(name(), List.of());
+          DiskClientOptions.with(machine.devices()).peekAtMachine(name());
       LoaderReport.of(DebianParts.loader(), volume.store(), volume.drives(), entry, name())
           .requireWantedEntry(name());
     }

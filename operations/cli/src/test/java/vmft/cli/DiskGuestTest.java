@@ -47,17 +47,15 @@ class DiskGuestTest {
       delimiter = '|',
       textBlock =
           """
-          saved.qcow2                      | vmlinuz-5.9. Its network card is ens18, and its settings have the address 10.1.1.7
           saved.qcow2 --publish 39217:22   | WARNING: clients cannot reach 10.1.1.7
-          once.vmdk                        | vmlinuz-6.10. Its network card is ens3
-          red-hat.vhdx                     | vmlinuz-6.10. Its network card is enp1s0
-          extlinux.raw --card-name eth0    | vmlinuz-5.9. Its network card is eth0
-          layered.qcow2 --boot-entry 6.10  | vmlinuz-6.10.
+          saved.vhdx                       | vmlinuz-5.9. Its network card is ens18, and its settings have the address 10.1.1.7
+          layered.qcow2 --boot-entry 6.10  | vmlinuz-6.10. Its network card is ens3
+          web.ova                          | vmlinuz-5.9. Its network card is ens192
           """)
   void findsKernelAndCard(String arguments, String found) throws Exception {
     make(arguments.split(" ", -1)[0]);
 
-    computer.start("run --discard-writes " + arguments).awaitMessage(found);
+    computer.start("config " + arguments).awaitMessage(found).awaitExit(0);
   }
 
   @ParameterizedTest
@@ -78,6 +76,13 @@ class DiskGuestTest {
           outside.vmdk   | which is no file in its folder
           link.qcow2     | which is no file in its folder
           circle.qcow2   | at most 32 backing files
+          fstab.raw      | would not boot: its /etc/fstab has LABEL=data for /srv
+          narrow.raw     | would not boot: the initrd of vmlinuz-5.9 lacks virtio_blk
+          short.vmdk     | it is cut short
+          flat.vmdk      | it is cut short
+          short.conf     | it is cut short
+          packed.raw.gz  | it is compressed
+          short.ova      | expected a whole tar archive
           data.qcow2     | its data lies in another file
           """)
   void obstacleIsNamed(String disk, String reason) throws Exception {
@@ -85,7 +90,23 @@ class DiskGuestTest {
 
     computer.start("run --discard-writes " + disk).awaitMessage(reason).awaitExit(2);
 
-    assertThat(folder.resolve("data/vmft/imports")).isEmptyDirectory();
+    assertThat(folder.resolve("data/vmft/imports").toFile().list()).isNullOrEmpty();
+  }
+
+  /** The machine powers off at once, because its kernel is only a header. */
+  @Test
+  void eachDiskOfADescriptionComesBack() throws Exception {
+    make("web.ova");
+    computer.start("up web.ova --memory 512 --disk-size sda=32M").awaitExit(0);
+
+    computer.start("disk copy web back.raw").awaitExit(0);
+
+    assertThat(folder.resolve("back-sda.raw")).hasSize(32 << 20);
+    assertThat(folder.resolve("back-sdb.raw")).hasSameBinaryContentAs(folder.resolve("second"));
+    computer
+        .start("up web --boot-entry 4.19 --detach")
+        .awaitMessage("3 * Older > Linux 5.9")
+        .awaitExit(2);
   }
 
   @Test

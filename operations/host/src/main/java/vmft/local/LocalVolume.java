@@ -3,6 +3,8 @@ package vmft.local;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import vmft.core.DurableFile;
@@ -64,6 +66,18 @@ public record LocalVolume(LocalMachine machine) {
   public BlockStore openChecked() throws IOException {
     Optional<VolumeFiles> linked = linkedCopy();
     return linked.isPresent() ? linked.get().openToRead() : FileStore.open(image(), true);
+  }
+
+  /** Returns the copy that a host has written to last, without asking the arbiter. */
+  public Optional<Path> lastCopy() throws IOException {
+    List<Path> copies = new ArrayList<>();
+    for (MachineFolder folder : machine.replicaFolders()) {
+      Optional<Blueprint> last = folder.remembered();
+      if (last.isPresent()) {
+        folder.lastVolume(last.get()).ifPresent(copies::add);
+      }
+    }
+    return copies.stream().max(Comparator.comparingLong(it -> it.toFile().lastModified()));
   }
 
   /** Returns the disks that the file consists of; none if it is one disk. */

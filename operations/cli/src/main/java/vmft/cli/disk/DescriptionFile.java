@@ -145,9 +145,17 @@ record DescriptionFile(Path path, VmDescription machine, List<TarArchiveEntry> a
 
   /** A file that has kept its name has also kept its format, whatever its guest has written. */
   static ForeignDisk open(VmDescription.Disk disk, Path file) throws IOException {
-    return disk.isRaw() && file.getFileName().toString().equals(nameOf(disk.source()))
-        ? new ForeignDisk(file, ForeignDisk.RAW)
-        : ForeignDisk.of(file);
+    ForeignDisk found = ForeignDisk.of(file);
+    if (!disk.isRaw()
+        || found.format().equals(ForeignDisk.RAW)
+        || !file.getFileName().toString().equals(nameOf(disk.source()))) {
+      return found;
+    } else if (Files.size(file) != disk.statedBytes()) {
+      throw found.refusal(
+          "the description has it as raw, but it looks like %s; give its name the ending .%1$s or .raw"
+              .formatted(found.format()));
+    }
+    return new ForeignDisk(file, ForeignDisk.RAW);
   }
 
   VmftException refusal(String reason) {

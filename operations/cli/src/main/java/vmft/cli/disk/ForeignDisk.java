@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import vmft.core.VmftException;
+import vmft.device.disk.DiskConfig;
 import vmft.device.disk.Drive;
 import vmft.image.ElfFile;
 import vmft.image.GuestFiles;
@@ -72,6 +73,10 @@ record ForeignDisk(Path file, String format, Optional<Drive.Range> slice) {
           0x8001,
           "CD001");
 
+  /** The first bytes of gzip, xz, zstd and bzip2. */
+  private static final List<String> COMPRESSED =
+      List.of("\037\213\010", "\3757zXZ", "\050\265\057\375", "BZh9");
+
   private static final Pattern NAME =
       Pattern.compile(
           "(?i).*\\.(qcow2|vmdk|vhdx?|vdi|raw|iso)(\\.(gz|xz|zst|bz2))?|.*\\.vma(\\.(gz|zst|lzo))?");
@@ -87,6 +92,10 @@ record ForeignDisk(Path file, String format, Optional<Drive.Range> slice) {
 
   /** More than what QEMU takes for the name of such a file. */
   private static final Pattern EXTENT = Pattern.compile("(?:FLAT|SPARSE|VMFS)\\s*\"([^\"]*)");
+
+  /** A file with plain data: its sectors, its name, and the first of them in it. */
+  private static final Pattern FLAT_EXTENT =
+      Pattern.compile("(\\d{1,15})\\s+(?:FLAT|VMFS)\\s*\"([^\"]*)\"[ \\t]*(\\d{0,15})");
 
   // Fields of a qcow2 header
   private static final int VERSION = 4;
@@ -136,9 +145,11 @@ record ForeignDisk(Path file, String format, Optional<Drive.Range> slice) {
 
   /** A guest can write any header to its disk. So a device, or a file that is named raw, is raw. */
   static ForeignDisk of(Path file) throws IOException {
-    boolean isRaw =
-        !Files.isRegularFile(file) || file.toString().toLowerCase(Locale.ROOT).endsWith(".raw");
-    return new ForeignDisk(file, isRaw ? RAW : formatOf(start(file, SAMPLE_BYTES)));
+    return new ForeignDisk(file, isCertainlyRaw(file) ? RAW : formatOf(start(file, SAMPLE_BYTES)));
+  }
+
+  private static boolean isCertainlyRaw(Path file) {
+    return !Files.isRegularFile(file) || file.toString().toLowerCase(Locale.ROOT).endsWith(".raw");
   }
 
   static ForeignDisk inArchive(Path archive, long offset, long bytes) throws IOException {
@@ -175,6 +186,10 @@ record ForeignDisk(Path file, String format, Optional<Drive.Range> slice) {
       throw refusal(
           "expected raw, qcow2, VMDK or VHDX, found %s; convert it: qemu-img convert -O qcow2 %s NEW.qcow2"
               .formatted(format, file));
+    } else if (format.equals(RAW)
+        && !isCertainlyRaw(file)
+        && COMPRESSED.stream().anyMatch(start::startsWith)) {
+      throw refusal("it is compressed; unpack it");
     } else if (format.equals("qcow2") && header.getInt(ENCRYPTION) != 0) {
       throw refusal("it is encrypted; convert it to a plain image with qemu-img");
     } else if (format.equals("qcow2")
@@ -192,6 +207,14 @@ record ForeignDisk(Path file, String format, Optional<Drive.Range> slice) {
       for (MatchResult extent : EXTENT.matcher(start).results().toList()) {
         Path part = neighbour(new String(extent.group(1).getBytes(ISO_8859_1), UTF_8));
         requireOwnData(part, start(part, CAPACITY + Long.BYTES));
+      }
+      // QEMU would read zeros beyond the end of such a file.
+      for (MatchResult extent : FLAT_EXTENT.matcher(start).results().toList()) {
+        Path part = neighbour(new String(extent.group(2).getBytes(ISO_8859_1), UTF_8));
+        long sectors = Long.parseLong(extent.group(1)) + Long.parseLong("0" + extent.group(3));
+        if (Files.size(part) < sectors * DiskConfig.SECTOR_BYTES) {
+          throw refusal("it is cut short in %s; copy that again".formatted(part.getFileName()));
+        }
       }
     }
   }

@@ -127,6 +127,13 @@ public record ForeignMachine(
       // The initrd has the driver of the boot disk's bus, and cloud-init looks for its drive early.
       Drive.Bus bus = disk.medium() == Medium.DISK ? disk.bus() : machine.bootDrive().bus();
       machine = machine.plus(disk.name(), bus, disk.writable(), disk.labels(), found.get());
+      if (machine.images.getLast().bytes() < disk.statedBytes()) {
+        throw found
+            .get()
+            .refusal(
+                "it is cut short: the description has %d bytes for %s, and the file %d; copy it again, or correct size="
+                    .formatted(disk.statedBytes(), disk.name(), machine.images.getLast().bytes()));
+      }
     }
     var _ = machine.bootDrive();
     return machine;
@@ -151,7 +158,7 @@ public record ForeignMachine(
                   disk.medium() == Medium.DISK ? "the disk" : "cloud-init's drive",
                   disk.name(),
                   name.isEmpty() || !file.archived().isEmpty()
-                      ? "Name an unpacked one with"
+                      ? "If it is blank or compressed, make a plain file and name it with"
                       : "Copy %.200s into the description's folder, or name it with"
                           .formatted(name)));
     }

@@ -136,6 +136,13 @@ final class LibvirtXml {
     if (!sector.equals("512")) {
       throw unexpected("disk " + name, "sectors of 512 bytes", sector);
     }
+    for (String path : List.of("encryption", "source/encryption|slices")) {
+      if (disk.first(path).isPresent()) {
+        throw new IllegalArgumentException(
+            "disk %s: vmft cannot read <%s>; make a plain image with qemu-img convert, and delete that element"
+                .formatted(name, disk.first(path).get().name()));
+      }
+    }
     Bus bus = bus(disk).equals("virtio") ? Bus.VIRTIO : Bus.SCSI;
     boolean isCd = disk.attribute("device").equals("cdrom");
     // Without an address, libvirt gives each controller seven units.
@@ -167,7 +174,8 @@ final class LibvirtXml {
                 : bus(disk).equals("scsi") ? id : "drive-" + name,
             disk.text("wwn")),
         source(disk),
-        disk.attribute("driver", "type").equals("raw"));
+        disk.attribute("driver", "type").equals("raw"),
+        0);
   }
 
   /** A card on the first bus is named after its slot, and one behind a port after that. */

@@ -134,7 +134,8 @@ record Ovf(Xml envelope, Xml system, List<Xml> items) {
         true,
         VmDescription.labels(Drive.Bus.SCSI, "", "drive-" + name, ""),
         file.map(it -> it.attribute("href")).orElse(""),
-        false);
+        false,
+        0);
   }
 
   private Optional<Xml> find(String path, String attribute, String value) {

@@ -162,7 +162,19 @@ final class ProxmoxConf {
                 .getOrDefault(
                     "format",
                     source.matches(".*\\.(qcow2|vmdk)") || !source.contains(":") ? "" : "raw")
-                .equals("raw")));
+                .equals("raw"),
+            medium == Medium.DISK ? bytes(parts.getOrDefault("size", "")) : 0));
+  }
+
+  /** Returns 0 for a size in another form than 32G. */
+  private static long bytes(String size) {
+    Matcher parts = Pattern.compile("(\\d{1,6})([KMGT])|(\\d{1,18})").matcher(size);
+    if (!parts.matches()) {
+      return 0;
+    }
+    return parts.group(3) != null
+        ? Long.parseLong(size)
+        : Long.parseLong(parts.group(1)) << 10 * ("KMGT".indexOf(parts.group(2)) + 1);
   }
 
   private Card card(String key) {

@@ -44,7 +44,7 @@ record QemuImg(ForeignDisk disk, long bytes, Map<String, Object> options, boolea
   private static final String MAX_MEMORY = "--as=" + (3L << 30);
 
   // Exit codes
-  private static final int CORRUPT = 2;
+  private static final List<Integer> CORRUPT = List.of(1, 2); // the check of a VMDK has the first
   private static final int NOT_FOUND = 127;
 
   private static final Pattern PROGRESS = Pattern.compile(" *\\(([0-9.]+)/100%\\)");
@@ -92,7 +92,7 @@ record QemuImg(ForeignDisk disk, long bytes, Map<String, Object> options, boolea
     // The counts of references in a dirty image are only late, and reading needs none.
     if (!isInUse
         && !Boolean.TRUE.equals(info.isDirty)
-        && run(CHECK_TIMEOUT, _ -> false, "check", name(options)).exitCode() == CORRUPT) {
+        && CORRUPT.contains(run(CHECK_TIMEOUT, _ -> false, "check", name(options)).exitCode())) {
       throw disk.refusal(
           "it is cut short or damaged; copy it again, or see: qemu-img check " + disk.file());
     }

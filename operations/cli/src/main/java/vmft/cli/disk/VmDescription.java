@@ -40,6 +40,7 @@ public record VmDescription(
    * @param name as in the description, such as {@code scsi0} or {@code vda}
    * @param source where the other hypervisor has found its data
    * @param isRaw whether the description says that the data has no header
+   * @param statedBytes its size by the description; 0 if that has none
    */
   public record Disk(
       String name,
@@ -48,7 +49,8 @@ public record VmDescription(
       boolean writable,
       Drive.Labels labels,
       String source,
-      boolean isRaw) {}
+      boolean isRaw,
+      long statedBytes) {}
 
   /**
    * A network card. Each part is empty if it is unknown.

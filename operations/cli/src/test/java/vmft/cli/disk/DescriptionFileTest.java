@@ -114,6 +114,7 @@ class DescriptionFileTest {
           a.xml  | <!DOCTYPE d [<!ENTITY x SYSTEM 'file:///etc/passwd'>]><domain/>    | DOCTYPE is disallowed
           a.xml  | <domain><os><type arch='aarch64'/></os></domain>                   | expected x86_64
           a.xml  | <domainsnapshot><domain/></domainsnapshot>                         | found 'domainsnapshot'
+          a.xml  | <domain><devices><disk><source file='a'><slices/></source><target dev='vda'/></disk></devices></domain> | cannot read <slices>
           a.ova  | no archive                                                         | tar archive
           """)
   void refusalIsOneLine(String name, String text, String reason) throws IOException {
@@ -151,7 +152,8 @@ class DescriptionFileTest {
       Files.write(vm.resolve(name), new byte[] {'Q', 'F', 'I', (byte) 0xfb});
     }
 
-    assertThat(find("lvm:disk-0").map(ForeignDisk::format)).contains("raw");
+    assertThat(find("lvm:disk-0,size=4").map(ForeignDisk::format)).contains("raw");
+    assertThatThrownBy(() -> find("lvm:disk-0,size=4G")).hasMessageContaining("looks like qcow2");
     assertThat(find("lvm:disk-1").map(ForeignDisk::format)).contains("qcow2");
     assertThatThrownBy(() -> find("lvm:disk-2")).hasMessageContaining("several files");
   }

@@ -1,7 +1,10 @@
 package vmft.host.records;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import vmft.core.VmftException;
 import vmft.device.disk.Drive;
 import vmft.device.disk.Drives;
@@ -11,6 +14,8 @@ import vmft.device.disk.Drives;
  * words such as {@code scsi1=50G}, and {@link Setting#VOLUME} may give the size of an only disk.
  */
 public final class DiskSizes {
+  private static final Pattern SIZE = Pattern.compile("(\\w+)=(\\d{1,6})([KMGTkmgt])");
+
   private DiskSizes() {}
 
   /**
@@ -40,11 +45,12 @@ public final class DiskSizes {
         drives = drives.enlarged(own.getFirst().name(), volume.bytes());
       }
       for (String word : sizes.isEmpty() ? new String[0] : sizes.split(" ", -1)) {
-        if (!word.matches("\\w+=[1-9]\\d{0,13}[KMGTkmgt]?")) {
+        Matcher parts = SIZE.matcher(word);
+        if (!parts.matches()) {
           throw new IllegalArgumentException("expected DISK=SIZE, as in scsi1=50G, found " + word);
         }
-        String name = word.substring(0, word.indexOf('='));
-        drives = drives.enlarged(name, VolumeSetting.parse(word.replace(name + "=", "/:")).bytes());
+        int shift = 10 * (1 + "KMGT".indexOf(parts.group(3).toUpperCase(Locale.ROOT)));
+        drives = drives.enlarged(parts.group(1), Long.parseLong(parts.group(2)) << shift);
       }
       // Parsing checks the limit of a volume.
       VolumeSetting whole = VolumeSetting.parse(VolumeSetting.ROOT + ":" + drives.bytes());
