@@ -384,7 +384,7 @@ public final class Advice {
             ? "To change it, %srepeat this command without --new".formatted(stop)
             : blueprint.bootsDisk() && !stop.isEmpty()
                 ? Program.named(
-                        "To boot it with the change, type ./vmft stop %s --power-off, then repeat this command")
+                        "To boot it with the change, type ./vmft stop %s --power-off, then repeat this command with --new")
                     .formatted(name)
                 : "To boot it with the change, %srepeat this command with %s".formatted(stop, boot);
     String other =
