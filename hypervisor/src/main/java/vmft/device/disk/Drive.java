@@ -15,9 +15,9 @@ public record Drive(String name, Bus bus, boolean writable, Labels labels, List<
 
   /** How a guest reaches a disk. */
   public enum Bus {
-    /** As a virtio block device of its own, which Linux calls {@code /dev/vda}. */
+    /** A virtio block device of its own, which Linux calls {@code /dev/vda}. */
     VIRTIO,
-    /** At the machine's virtio-scsi controller, where Linux calls it {@code /dev/sda}. */
+    /** A unit of the machine's virtio-scsi controller, which Linux calls {@code /dev/sda}. */
     SCSI
   }
 

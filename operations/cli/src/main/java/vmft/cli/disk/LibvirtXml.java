@@ -73,7 +73,7 @@ final class LibvirtXml {
         unread.stream().distinct().toList());
   }
 
-  /** Without an order, libvirt boots the first disk of the first bus in the file. */
+  /** Returns the disk with the lowest boot order, or else the first one in the file. */
   private static Optional<String> bootDisk(Xml domain, List<Xml> disks) {
     return domain.all("devices/disk").stream()
         .filter(it -> disks.contains(it) && !it.attribute("device").equals("cdrom"))

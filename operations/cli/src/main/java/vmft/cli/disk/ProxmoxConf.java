@@ -23,7 +23,7 @@ import vmft.device.disk.Drive.Bus;
 final class ProxmoxConf {
   private static final Pattern SETTING = Pattern.compile("([a-z][\\w-]{0,40}):\\s*(.*)");
 
-  /** In the order in which Linux usually finds their disks. */
+  /** The buses, in the order in which Linux usually finds their disks. */
   private static final List<String> BUSES = List.of("scsi", "sata", "ide", "virtio");
 
   private static final String DISK = "(scsi|sata|ide|virtio)\\d{1,2}";

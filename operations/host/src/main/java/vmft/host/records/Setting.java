@@ -47,7 +47,7 @@ public enum Setting {
   /** How the volume is divided into disks; see {@link vmft.device.disk.Drives#text}. */
   DRIVES("its disks"),
   UUID("its UUID"),
-  /** Only a request has this setting; see {@link DiskSizes}. */
+  /** The wanted {@link DiskSizes}. Only a request has this setting. */
   DISK_SIZES("--disk-size"),
   /** A {@link BootWish}. Only a request has this setting; a blueprint has it in {@link #APPEND}. */
   WISH("its release");
