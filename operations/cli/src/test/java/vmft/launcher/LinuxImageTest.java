@@ -65,7 +65,7 @@ class LinuxImageTest {
           case $2 in *-cloud-amd64_*) printf '%514sHdrS' '' > boot/vmlinux-6.12.1-riscv64 ;; esac
           echo kernel/crypto/crc32c_generic.ko > usr/lib/modules/6.12.1-riscv64/modules.builtin
           for module in failover net_failover virtio_mmio virtio_net virtio_blk virtio-rng virtio_balloon crc16 mbcache jbd2 ext4 \\
-            virtio_pci xfs xor raid6_pq btrfs nls_cp437 nls_ascii fat vfat dm-mod; do
+            virtio_pci xfs xor raid6_pq btrfs nls_cp437 nls_ascii fat vfat dm-mod dm-bufio dm-snapshot scsi_mod sd_mod virtio_scsi; do
             echo $module > usr/lib/modules/6.12.1-riscv64/kernel/$module.ko.xz
           done ;;
         */e2fsprogs_*) mkdir -p usr/sbin; touch usr/sbin/{mke2fs,resize2fs,debugfs} ;;
