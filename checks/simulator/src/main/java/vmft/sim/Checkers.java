@@ -157,22 +157,22 @@ class Checkers {
           () -> "%s tolerates %d ms, cap %d ms".formatted(from, ack.silenceLimitMillis(), cap));
     }
     logMessage(from + " sends", message);
-    if (message instanceof Batch batch) {
-      buffers.sent(batch);
-    } else if (message instanceof Snapshot) {
-      snapshotTaken();
-    } else if (message instanceof HandOver) {
-      handedOver = true;
-    } else if (message instanceof Begin) {
-      handedOver = false;
-      holder = null;
-      isProtected = true;
-      paired = true;
-      waiting.remove(from);
-      buffers.protectionBegins();
-      if (disk != null) {
-        disk.protectionBegins();
+    switch (message) {
+      case Batch batch -> buffers.sent(batch);
+      case Snapshot _ -> snapshotTaken();
+      case HandOver _ -> handedOver = true;
+      case Begin _ -> {
+        handedOver = false;
+        holder = null;
+        isProtected = true;
+        paired = true;
+        waiting.remove(from);
+        buffers.protectionBegins();
+        if (disk != null) {
+          disk.protectionBegins();
+        }
       }
+      default -> {}
     }
   }
 
@@ -202,19 +202,22 @@ class Checkers {
 
   void messageReceived(Role to, Message message) {
     logMessage(to + " receives", message);
-    if (message instanceof Batch batch) {
-      if (backupReceives) {
-        OutputChecker.unpack(batch).forEach(this::entryReceived);
+    switch (message) {
+      case Batch batch -> {
+        if (backupReceives) {
+          OutputChecker.unpack(batch).forEach(this::entryReceived);
+        }
+        buffers.received(batch);
       }
-      buffers.received(batch);
-    } else if (message instanceof Acknowledgement acknowledgement) {
-      buffers.acknowledged(acknowledgement);
-    } else if (message instanceof Begin) {
-      if (holder == null) { // it can arrive after the term is won
-        heirs.add(to);
+      case Acknowledgement acknowledgement -> buffers.acknowledged(acknowledgement);
+      case Begin _ -> {
+        if (holder == null) { // it can arrive after the term is won
+          heirs.add(to);
+        }
+        waiting.remove(to);
+        log.count(Figure.BACKUPS);
       }
-      waiting.remove(to);
-      log.count(Figure.BACKUPS);
+      default -> {}
     }
   }
 

@@ -11,11 +11,12 @@ import java.util.function.Supplier;
 import vmft.core.Term;
 import vmft.protocol.Action.AskArbiter;
 import vmft.tas.TestAndSet.Verdict;
+import vmft.tas.raft.TermTable;
 
 /**
- * Two groups of correct arbiter servers behind an unreliable network: questions are delayed and
- * replies get lost. Every question is answered before its deadline, if necessary with {@link
- * Verdict#UNKNOWN}.
+ * Two groups of arbiter servers, each with the real {@link TermTable}, behind an unreliable
+ * network: questions are delayed and replies get lost. Every question is answered before its
+ * deadline, if necessary with {@link Verdict#UNKNOWN}.
  */
 final class SimArbiter {
   /** Decides about a new machine. */
@@ -32,7 +33,10 @@ final class SimArbiter {
   private final SimWorld world;
   private final SimRandom random;
 
-  /** The newest term of the machine, by group. */
+  private final Map<String, TermTable> groups = new HashMap<>();
+  private final Map<SimHost, String> claimants = new HashMap<>();
+
+  /** What each group would forget. */
   private final Map<String, Won> newest = new HashMap<>();
 
   /** What a group has forgotten and not heard again from the winner. */
@@ -66,6 +70,7 @@ final class SimArbiter {
   void forget() {
     forgotten.putAll(newest);
     newest.clear();
+    groups.clear();
   }
 
   private void send(
@@ -112,7 +117,7 @@ final class SimArbiter {
       return false;
     }
     if (!isRunning(won.host())) {
-      newest.put(servers, forgotten.remove(servers));
+      var _ = decide(won, servers);
     }
     return isRunning(won.host());
   }
@@ -144,13 +149,15 @@ final class SimArbiter {
   }
 
   private Verdict decide(Won claim, String servers) {
-    Won present = newest.get(servers);
-    if (present == null || present.term().number() < claim.term().number()) {
+    String claimant = claimants.computeIfAbsent(claim.host(), _ -> "host-" + claimants.size());
+    boolean isRetry = claim.equals(newest.get(servers));
+    Verdict verdict =
+        groups.computeIfAbsent(servers, _ -> new TermTable(() -> 0)).claim(claim.term(), claimant);
+    if (verdict == Verdict.WON) {
       newest.put(servers, claim);
       forgotten.remove(servers);
-      return Verdict.WON;
     }
-    return present.equals(claim) && world.bug.retriedClaimWins() ? Verdict.WON : Verdict.LOST;
+    return isRetry && !world.bug.retriedClaimWins() ? Verdict.LOST : verdict;
   }
 
   private boolean reachableFrom(SimHost host) {

@@ -1,7 +1,7 @@
 package vmft.sim;
 
+import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -13,36 +13,48 @@ import vmft.store.StoreException;
 import vmft.store.StoreFiles;
 
 /**
- * A store's folder on a disk with a write cache. A power cut loses or tears what was not synced,
- * and may undo the creation or deletion of any file whose name was not synced. A sync that fails
- * leaves its data in the page cache, and no later sync writes it.
+ * A store's folder, of {@link FaultyFile}s that only grow. A power cut also cuts or garbles what
+ * was not synced, and may undo the creation or deletion of any file whose name was not synced.
  */
 public final class SimFiles implements StoreFiles {
   private static final int SECTOR_BYTES = 16;
 
-  private static final class File {
-    private byte[] content = new byte[0];
-    private int length;
-    private int synced;
+  /**
+   * The chance that a power cut loses a sector, and again that it garbles one. Some records stay
+   * whole.
+   */
+  private static final int TORN_PERCENT = 8;
 
-    /**
-     * The file's size now and at the last sync, including the zeros that are reserved after {@link
-     * #length}.
-     */
-    private int size;
+  private final class File {
+    final FaultyFile disk = new FaultyFile(0, _ -> SECTOR_BYTES, random, () -> {});
 
-    private int syncedSize;
+    /** The end of what was appended. Zeros may be reserved behind it. */
+    int length;
+
+    /** That end, and the file's size, at the last sync. */
+    int synced;
+
+    int syncedSize;
 
     /** A record that is synced says that this much was synced before it. */
-    private int attested;
+    int attested;
 
-    /** The bytes that only the page cache has. The disk has zeros there. */
-    private final BitSet lost = new BitSet();
+    int size() {
+      return (int) disk.bytes();
+    }
 
-    byte[] onDisk() {
-      byte[] disk = Arrays.copyOf(content, size);
-      lost.stream().forEach(at -> disk[at] = 0);
-      return disk;
+    byte[] cached() {
+      ByteBuffer all = ByteBuffer.allocate(size());
+      disk.read(0, all);
+      return all.array();
+    }
+
+    /** Gives the file this content, also on the disk. */
+    void replace(byte[] content, int end) {
+      disk.replace(content);
+      length = end;
+      synced = end;
+      syncedSize = content.length;
     }
   }
 
@@ -76,17 +88,19 @@ public final class SimFiles implements StoreFiles {
 
   @Override
   public long bytes(String name) {
-    return files.get(name).size;
+    return files.get(name).size();
   }
 
   @Override
   public Input open(String name) {
-    return inputOf(Arrays.copyOf(files.get(name).content, files.get(name).size));
+    return inputOf(files.get(name).cached());
   }
 
   @Override
   public Input openUncached(String name) {
-    return bug == StoreBug.LOG_READ_FROM_CACHE ? open(name) : inputOf(files.get(name).onDisk());
+    return bug == StoreBug.LOG_READ_FROM_CACHE
+        ? open(name)
+        : inputOf(files.get(name).disk.copy(0, bytes(name)));
   }
 
   private static Input inputOf(byte[] content) {
@@ -116,12 +130,9 @@ public final class SimFiles implements StoreFiles {
       public void append(byte[] bytes) {
         onAccess.run();
         int fits = full.getAsBoolean() ? random.below(bytes.length) : bytes.length;
-        if (file.length + fits > file.content.length) {
-          file.content = Arrays.copyOf(file.content, 2 * (file.length + fits));
-        }
-        System.arraycopy(bytes, 0, file.content, file.length, fits);
+        file.disk.growTo(file.length + fits);
+        file.disk.write(file.length, ByteBuffer.wrap(bytes, 0, fits));
         file.length += fits;
-        file.size = Math.max(file.size, file.length);
         if (fits < bytes.length) {
           throw new StoreException("no space left");
         }
@@ -133,7 +144,7 @@ public final class SimFiles implements StoreFiles {
         if (full.getAsBoolean()) {
           throw new StoreException("no space left");
         }
-        file.size = Math.max(file.size, file.length + bytes);
+        file.disk.growTo(file.length + bytes);
       }
 
       @Override
@@ -166,14 +177,15 @@ public final class SimFiles implements StoreFiles {
   private void failSync(File file) {
     Runnable then = onFailedSync;
     onFailedSync = null;
-    file.lost.set((int) random.between(file.synced, file.length), file.length);
+    file.disk.losePages();
     then.run();
     throw new StoreException("input/output error");
   }
 
   private void sync(File file) {
     onAccess.run();
-    file.syncedSize = file.size;
+    file.disk.flush();
+    file.syncedSize = file.size();
     if (file.synced < file.length) {
       file.attested = file.synced;
       file.synced = file.length;
@@ -220,12 +232,8 @@ public final class SimFiles implements StoreFiles {
   public SimFiles copy(Runnable onAccess, BooleanSupplier full) {
     SimFiles copy = new SimFiles(random.fork(), onAccess, full, bug);
     files.forEach((name, file) -> {
-      File same = new File();
-      same.content = file.content.clone();
-      same.length = file.length;
-      same.synced = file.length;
-      same.size = file.size;
-      same.syncedSize = file.size;
+      File same = copy.new File();
+      same.replace(file.cached(), file.length);
       same.attested = file.attested;
       copy.files.put(name, same);
     });
@@ -253,21 +261,18 @@ public final class SimFiles implements StoreFiles {
   }
 
   private boolean tear(File file) {
-    file.content = file.onDisk();
-    file.lost.clear();
-    file.size = (int) random.between(file.syncedSize, file.size);
-    file.length = (int) random.between(file.synced, Math.min(file.length, file.size));
-    file.content = Arrays.copyOf(file.content, file.length);
-    boolean torn = file.length > file.synced;
-    for (int at = file.synced; at < file.length; at += SECTOR_BYTES) {
-      int end = Math.min(file.length, at + SECTOR_BYTES);
-      if (random.chance(15)) {
-        byte[] instead = random.chance(50) ? new byte[end - at] : random.bytes(end - at);
-        System.arraycopy(instead, 0, file.content, at, instead.length);
+    file.disk.losePower(TORN_PERCENT);
+    int size = (int) random.between(file.syncedSize, file.size());
+    int end = (int) random.between(file.synced, Math.min(file.length, size));
+    byte[] content = Arrays.copyOf(file.disk.copy(0, end), size);
+    for (int at = file.synced; at < end; at += SECTOR_BYTES) {
+      if (random.chance(TORN_PERCENT)) {
+        int bytes = Math.min(SECTOR_BYTES, end - at);
+        System.arraycopy(random.bytes(bytes), 0, content, at, bytes);
       }
     }
-    file.synced = file.length;
-    file.syncedSize = file.size;
+    boolean torn = end > file.synced;
+    file.replace(content, end);
     return torn;
   }
 
@@ -291,7 +296,7 @@ public final class SimFiles implements StoreFiles {
       durable.remove(name);
       damaged = true;
     } else if (bytes > 0) {
-      file.content[random.below(bytes)] ^= (byte) (1 << random.below(Byte.SIZE));
+      file.disk.flipBit(random.below(bytes));
       damaged = true;
     }
   }

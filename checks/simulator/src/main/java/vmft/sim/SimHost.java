@@ -311,7 +311,7 @@ final class SimHost {
     while (inbox.peekFirst() instanceof Urgent) {
       inbox.removeFirst().applyTo(replica, localNow());
     }
-    var unused = replica.duringRun(localNow());
+    var _ = replica.duringRun(localNow());
   }
 
   // ---- faults ----------------------------------------------------------------------------------

@@ -233,33 +233,37 @@ public class SimMachine implements ReplayableMachine {
     require(LogEntry.isRevival(event) ? dead() : !poweredOff, "a running machine, or a revival");
     eventsApplied++;
     snapshots.onEvent(event);
-    if (event instanceof LogEntry.TimerExpired) {
-      require(timerDeadline >= 0, "an armed timer");
-      timerDeadline = -1;
-      timerPending = true;
-    } else if (event instanceof LogEntry.WallClockSet set) {
-      epochNanos = set.epochNanos();
-    } else if (event instanceof LogEntry.FrameReceived received) {
-      require(acceptsFrame(), "room for a frame");
-      frames.add(received.frame());
-    } else if (event instanceof LogEntry.ConsoleInput input) {
-      require(acceptsConsoleInput(), "room for a console byte");
-      console.add(input.value());
-    } else if (event instanceof LogEntry.RandomBytes random) {
-      require(random.bytes().length == randomBytesWanted, randomBytesWanted + " random bytes");
-      randomBytesWanted = 0;
-      randomBytes = random.bytes();
-    } else if (event instanceof LogEntry.DiskData data) {
-      disk.apply(data);
-    } else if (event instanceof LogEntry.DiskDone done) {
-      disk.apply(done);
-    } else if (event instanceof LogEntry.Control control) {
-      if (control.command() == Command.RESET || control.command() == Command.REVIVE) {
-        guest.onReset();
-        waiting = false;
-        dead = false;
+    switch (event) {
+      case LogEntry.TimerExpired _ -> {
+        require(timerDeadline >= 0, "an armed timer");
+        timerDeadline = -1;
+        timerPending = true;
       }
-      poweredOff = control.command() == Command.POWER_OFF;
+      case LogEntry.WallClockSet set -> epochNanos = set.epochNanos();
+      case LogEntry.FrameReceived received -> {
+        require(acceptsFrame(), "room for a frame");
+        frames.add(received.frame());
+      }
+      case LogEntry.ConsoleInput input -> {
+        require(acceptsConsoleInput(), "room for a console byte");
+        console.add(input.value());
+      }
+      case LogEntry.RandomBytes random -> {
+        require(random.bytes().length == randomBytesWanted, randomBytesWanted + " random bytes");
+        randomBytesWanted = 0;
+        randomBytes = random.bytes();
+      }
+      case LogEntry.DiskData data -> disk.apply(data);
+      case LogEntry.DiskDone done -> disk.apply(done);
+      case LogEntry.Control control -> {
+        if (control.command() == Command.RESET || control.command() == Command.REVIVE) {
+          guest.onReset();
+          waiting = false;
+          dead = false;
+        }
+        poweredOff = control.command() == Command.POWER_OFF;
+      }
+      default -> {}
     }
   }
 

@@ -60,7 +60,7 @@ final class Clones {
   private void boot(Node clone) {
     world.tell(clone, "boots");
     world.log.count(Report.Figure.CLONES);
-    var unused = new HostProcess(world, clone);
+    var _ = new HostProcess(world, clone);
     if (!clone.sendsFromAddress) { // behind the host's NAT, a command can pass for the host's
       later(30, () -> type(clone));
     }

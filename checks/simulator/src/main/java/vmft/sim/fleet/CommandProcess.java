@@ -65,7 +65,7 @@ final class CommandProcess extends Task implements MachineCommand.Inputs, Servic
         .then(request -> command.up(request, !typed.detach()))
         .map(change -> {
           if (!typed.detach()) {
-            var unused = new ReplicaProcess(world, node, folder.location(), true).start();
+            var _ = new ReplicaProcess(world, node, folder.location(), true).start();
           }
           return change;
         });

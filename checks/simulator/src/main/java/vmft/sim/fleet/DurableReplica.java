@@ -157,7 +157,7 @@ final class DurableReplica extends SimReplica {
   private void restore(Image image) {
     try {
       for (byte[] part : image.parts) {
-        var unused = machine.restore(part);
+        var _ = machine.restore(part);
       }
     } catch (MalformedDataException e) {
       throw new Violation("saved memory can be restored", e.getMessage());

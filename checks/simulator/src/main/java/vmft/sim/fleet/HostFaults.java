@@ -201,7 +201,7 @@ final class HostFaults {
         && (node.service == null || !node.service.isAlive())) {
       world.tell(node, "starts vmft host");
       node.powered = true;
-      var unused = new HostProcess(world, node);
+      var _ = new HostProcess(world, node);
     }
   }
 

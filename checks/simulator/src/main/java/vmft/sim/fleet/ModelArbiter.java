@@ -109,7 +109,7 @@ final class ModelArbiter {
     onMembersChanged();
     for (Winner winner : old.winners()) {
       Term term = winner.claim().term();
-      var unused = apply(term, winner.claim().claimant());
+      var _ = apply(term, winner.claim().claimant());
       onChanged(term.machine(), MachineId.displayName(term.machine().name()));
     }
   }
@@ -178,7 +178,7 @@ final class ModelArbiter {
     clockBack = world.now() - leader.service.startedAt;
     for (Winner winner : winners()) {
       if (heardAt.get(winner.claim().term().machine()) < clock()) {
-        var unused = apply(winner.claim().term(), winner.claim().claimant());
+        var _ = apply(winner.claim().term(), winner.claim().claimant());
       }
     }
     clockBack = 0;
@@ -309,7 +309,7 @@ final class ModelArbiter {
     }
     List<Write> parts = records.parts(blueprint);
     for (Write part : parts) {
-      var unused = table.claim(part.term(), part.text());
+      var _ = table.claim(part.term(), part.text());
     }
     String digest = parts.get(0).term().machine().name().split("/", -1)[1];
     Records.Range keys = Records.partsOf(digest);

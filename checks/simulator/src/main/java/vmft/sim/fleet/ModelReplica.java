@@ -56,7 +56,7 @@ final class ModelReplica extends SimReplica {
   public Optional<String> start(Optional<Copy> copy, Optional<String> savedBy) throws IOException {
     open(copy);
     if (savedBy.isPresent()) {
-      var unused = resume(savedBy.get());
+      var _ = resume(savedBy.get());
     }
     return Optional.empty();
   }

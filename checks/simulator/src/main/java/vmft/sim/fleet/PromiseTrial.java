@@ -60,7 +60,7 @@ record PromiseTrial(World world, HostFaults faults) {
       promised.removeIf(it -> !it.truth.description.detached());
       Node drained = anyHost();
       faults.begin(drained, "drains");
-      var unused = new DrainProcess(world, drained);
+      var _ = new DrainProcess(world, drained);
       world.runFor(world.random.between(0, DRAIN));
     }
     killAnyHost();

@@ -96,7 +96,7 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   @Override
   public void report(Write record) {
     if (world.reportsObstacles) {
-      var unused = attempt(record, PATIENCE);
+      var _ = attempt(record, PATIENCE);
     }
   }
 

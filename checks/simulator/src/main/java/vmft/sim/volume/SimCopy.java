@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import vmft.sim.FaultyFile;
 import vmft.sim.SimRandom;
 import vmft.volume.CheckedImage;
 import vmft.volume.ImageCopy;
@@ -28,6 +29,10 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
   }
 
   final String name;
+
+  /** See {@link FaultyFile#losePower}. */
+  private static final int LOST_PERCENT = 40;
+
   final FaultyFile image;
   final FaultyFile table;
   private final Layout layout;
@@ -152,8 +157,8 @@ final class SimCopy implements CheckedImage.Observer, ImageCopy.Keeper {
   void losePower() {
     kill();
     hasPower = false;
-    image.losePower();
-    table.losePower();
+    image.losePower(LOST_PERCENT);
+    table.losePower(LOST_PERCENT);
     forgetUnflushed();
     if (!revision.equals(durableRevision) && random.chance(50)) {
       revision = durableRevision;

@@ -11,6 +11,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Consumer;
 import vmft.disk.CopyOrder;
+import vmft.sim.FaultyFile;
 import vmft.sim.SimRandom;
 import vmft.volume.CheckedImage;
 import vmft.volume.CheckedSource;
@@ -98,7 +99,7 @@ final class VolumePair {
     SimCopy partner = copy == live ? other : live;
     copy.open((range, taker) -> {
       if (partner.hasPower) {
-        var unused = taker.test(partner.image.copy(range.offset(), range.length()));
+        var _ = taker.test(partner.image.copy(range.offset(), range.length()));
       }
       return partner.hasPower;
     });

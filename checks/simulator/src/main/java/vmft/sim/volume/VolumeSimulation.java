@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import vmft.sim.EventLog;
 import vmft.sim.EventQueue;
+import vmft.sim.FaultyFile;
 import vmft.sim.Report;
 import vmft.sim.Report.Figure;
 import vmft.sim.SimRandom;

@@ -1,4 +1,4 @@
-package vmft.sim.volume;
+package vmft.sim;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -12,15 +12,15 @@ import java.util.Set;
 import java.util.function.IntUnaryOperator;
 import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
-import vmft.sim.SimRandom;
 
 /**
- * A file on a disk that tears writes in a power cut, and that can lose or misdirect one. Its page
- * cache lies like that of Linux: it keeps what a failed flush has lost, and it hides damage.
+ * The file of every simulated volume and store. Its disk tears writes in a power cut, and can lose
+ * or misdirect one. Its page cache lies like that of Linux: it keeps what a failed flush has lost,
+ * and it hides damage.
  */
-final class FaultyFile implements BlockStore {
+public final class FaultyFile implements BlockStore {
   /** What happens to the next write. */
-  enum Fault {
+  public enum Fault {
     NONE,
     LOST,
     MISDIRECTED
@@ -37,26 +37,32 @@ final class FaultyFile implements BlockStore {
   private final IntUnaryOperator sectorBytes;
   private final Runnable beforeAccess;
   private final List<Unsynced> unsynced = new ArrayList<>();
+
+  /** The file's length. Both arrays may be longer, and have zeros there. */
+  private int bytes;
+
   private byte[] content;
   private byte[] durable;
 
   /** The bytes in clean pages that the disk may lack. */
   private final BitSet onlyCached = new BitSet();
 
-  Fault next = Fault.NONE;
-  boolean syncs = true;
-  boolean bypassesCache = true;
+  public Fault next = Fault.NONE;
+  public boolean syncs = true;
+  public boolean bypassesCache = true;
 
   /** Ends the process after the next flush of data, which fails; null if flushes succeed. */
-  Runnable onFailedFlush;
+  public Runnable onFailedFlush;
 
-  Runnable onFlush = () -> {};
+  public Runnable onFlush = () -> {};
 
   /**
    * @param sectorBytes at an offset
    * @param beforeAccess precedes each write and flush; it may end the process
    */
-  FaultyFile(int bytes, IntUnaryOperator sectorBytes, SimRandom random, Runnable beforeAccess) {
+  public FaultyFile(
+      int bytes, IntUnaryOperator sectorBytes, SimRandom random, Runnable beforeAccess) {
+    this.bytes = bytes;
     this.content = new byte[bytes];
     this.durable = new byte[bytes];
     this.sectorBytes = sectorBytes;
@@ -65,7 +71,7 @@ final class FaultyFile implements BlockStore {
   }
 
   /** What the disk has, or gets with the next flush. */
-  byte[] copy(long offset, long length) {
+  public byte[] copy(long offset, long length) {
     byte[] copy = Arrays.copyOfRange(content, (int) offset, (int) (offset + length));
     if (!onlyCached.isEmpty()) {
       onlyCached.get((int) offset, (int) (offset + length)).stream()
@@ -74,47 +80,61 @@ final class FaultyFile implements BlockStore {
     return copy;
   }
 
-  boolean has(byte[] volume, int from, int to) {
+  public boolean has(byte[] volume, int from, int to) {
     return Arrays.equals(copy(from, to - from), 0, to - from, volume, from, to);
   }
 
   /** Damages the disk under a clean page, which stays in the cache. */
-  void flipBitBehindCache(int offset) {
+  public void flipBitBehindCache(int offset) {
     if (unsynced.stream().noneMatch(it -> it.offset <= offset && offset < it.end())) {
       durable[offset] = (byte) (durable[offset] ^ (1 << random.below(Byte.SIZE)));
       onlyCached.set(offset);
     }
   }
 
-  void flipBit(int offset) {
+  public void flipBit(int offset) {
     int bit = 1 << random.below(Byte.SIZE);
     content[offset] = (byte) (content[offset] ^ bit);
     durable[offset] = (byte) (durable[offset] ^ bit);
   }
 
-  void replace(byte[] past) {
+  public void replace(byte[] past) {
+    bytes = past.length;
     content = past.clone();
     durable = past.clone();
     onlyCached.clear();
     unsynced.clear();
   }
 
-  /** Each sector keeps its first so many writes since the last flush. */
-  void losePower() {
+  /** Appends zeros, unless the file has this length already. */
+  void growTo(int length) {
+    bytes = Math.max(bytes, length);
+    if (bytes > content.length) {
+      content = Arrays.copyOf(content, 2 * bytes);
+      durable = Arrays.copyOf(durable, 2 * bytes);
+    }
+  }
+
+  /**
+   * Lets each sector keep its first so many writes since the last flush.
+   *
+   * @param lostPercent the chance that a write is the first one that its sector loses
+   */
+  public void losePower(int lostPercent) {
     Set<Integer> ended = new HashSet<>();
     for (Unsynced write : unsynced) {
-      if (ended.contains(write.sector) || random.chance(40)) {
+      if (ended.contains(write.sector) || random.chance(lostPercent)) {
         ended.add(write.sector);
       } else {
         System.arraycopy(write.data, 0, durable, write.offset, write.data.length);
       }
     }
-    replace(durable);
+    replace(Arrays.copyOf(durable, bytes));
   }
 
   @Override
   public long bytes() {
-    return content.length;
+    return bytes;
   }
 
   @Override
@@ -158,7 +178,7 @@ final class FaultyFile implements BlockStore {
     next = Fault.NONE;
     int start = (int) offset;
     if (fault == Fault.MISDIRECTED) {
-      start = random.below(content.length - data.length + 1);
+      start = random.below(bytes - data.length + 1);
       start -= start % sectorBytes.applyAsInt(start);
     }
     for (int at = start; fault != Fault.LOST && at < start + data.length; ) {
@@ -166,7 +186,7 @@ final class FaultyFile implements BlockStore {
       int end = Math.min(start + data.length, at - at % size + size);
       System.arraycopy(data, at - start, content, at, end - at);
       onlyCached.clear(at, end);
-      unsynced.add(new Unsynced(at - at % size, at, copy(at, end - at)));
+      unsynced.add(new Unsynced(at - at % size, at, Arrays.copyOfRange(content, at, end)));
       at = end;
     }
   }
@@ -175,7 +195,10 @@ final class FaultyFile implements BlockStore {
   public void flush() {
     beforeAccess.run();
     if (onFailedFlush != null && !unsynced.isEmpty()) {
-      failFlush();
+      Runnable end = onFailedFlush;
+      onFailedFlush = null;
+      losePages();
+      end.run();
     }
     if (syncs) {
       unsynced.forEach(
@@ -185,10 +208,11 @@ final class FaultyFile implements BlockStore {
     }
   }
 
-  /** The pages become clean, although some of them never reach the disk. */
-  private void failFlush() {
-    Runnable end = onFailedFlush;
-    onFailedFlush = null;
+  /**
+   * Does what a failed flush does: the pages become clean, although some of them never reach the
+   * disk.
+   */
+  void losePages() {
     Map<Integer, Boolean> lost = new HashMap<>();
     for (Unsynced write : unsynced) {
       if (lost.computeIfAbsent(write.sector, it -> random.chance(60))) {
@@ -198,7 +222,6 @@ final class FaultyFile implements BlockStore {
       }
     }
     unsynced.clear();
-    end.run();
   }
 
   @Override
