@@ -254,8 +254,7 @@ public final class CopyingDiskLink implements DiskLink, AutoCloseable {
       if (!closed.getAndSet(true)) {
         threads.shutdown();
         // Closing a client takes time. The copy only read from it, so a failure loses nothing.
-        var unused =
-            copier.thenAcceptAsync(CopyingDiskLink::close, Daemon.executor("copier-closer"));
+        var _ = copier.thenAcceptAsync(CopyingDiskLink::close, Daemon.executor("copier-closer"));
       }
     }
   }

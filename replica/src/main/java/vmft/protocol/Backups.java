@@ -44,7 +44,7 @@ final class Backups implements Iterable<BackupLink> {
     links.add(backup);
     backup.beginProtection();
     onMembersChanged();
-    live.act(new Action.Send(backup.id(), new Begin(live.logEnd)));
+    live.act(new Action.Send(backup.id(), new Begin(live.logEnd())));
   }
 
   /** The backup that the next claim keeps. */
@@ -69,7 +69,7 @@ final class Backups implements Iterable<BackupLink> {
   private void onMembersChanged() {
     for (BackupLink backup : links) {
       ReplicaId other = first(it -> it != backup).map(BackupLink::id).orElse(ReplicaId.NONE);
-      backup.tell(new Members(live.identity.term().number(), other)).ifPresent(live::act);
+      backup.tell(new Members(live.identity().term().number(), other)).ifPresent(live::act);
     }
     applyAcknowledgements();
   }

@@ -19,14 +19,6 @@ final class BatchSchedule {
 
   private static final int BUSY_FROM = 2;
 
-  /** What the guest does after the moment for which a batch is considered. */
-  enum Guest {
-    STANDS,
-    RUNS,
-    /** It runs, and another thread can send the batch; see {@link LiveProtocol#sharesRun}. */
-    RUNS_SHARED
-  }
-
   private final ProtocolSettings settings;
   private final EntryEncoder unsent;
   private final boolean takesOver;
@@ -90,8 +82,8 @@ final class BatchSchedule {
   }
 
   /** Ends a look at the schedule. */
-  void onDecided(Guest guest, boolean sends) {
-    busyBatches = guest == Guest.STANDS ? 0 : busyBatches + (sends ? 1 : 0);
+  void onDecided(GuestMotion guest, boolean sends) {
+    busyBatches = guest == GuestMotion.STANDS ? 0 : busyBatches + (sends ? 1 : 0);
   }
 
   /** Whether the guest runs on from batch to batch. Only then is it worth a thread to send them. */
@@ -109,10 +101,10 @@ final class BatchSchedule {
    * the entry that wakes it or the keep-alive reports them, which halves the batches of an idle
    * guest.
    */
-  boolean isDue(long now, long count, Guest guest) {
+  boolean isDue(long now, long count, GuestMotion guest) {
     ProtocolSettings.Log log = settings.log();
-    boolean runs = guest != Guest.STANDS;
-    boolean isShared = isBusy() && guest == Guest.RUNS_SHARED;
+    boolean runs = guest != GuestMotion.STANDS;
+    boolean isShared = isBusy() && guest == GuestMotion.RUNS_SHARED;
     long waited = now - lastBatchAt;
     long busyInterval = log.busyInterval().toNanos() * (isShared ? SHARED_TIME_FACTOR : 1);
     return (urgent && (!runs || waited >= busyInterval))

@@ -13,7 +13,7 @@ final class ClaimingToStayLive extends WithBackup implements ReplicaProtocol.Cla
 
   ClaimingToStayLive(LiveProtocol live) {
     super(live, CLAIMING_TO_STAY_LIVE);
-    this.claim = live.claimAfter(live.identity.term(), backups.heir());
+    this.claim = live.claimAfter(live.identity().term(), backups.heir());
   }
 
   @Override
@@ -23,8 +23,7 @@ final class ClaimingToStayLive extends WithBackup implements ReplicaProtocol.Cla
 
   @Override
   public void onWon() {
-    live.identity = live.identity.in(claim.term());
-    live.act(new Action.ShowTerm(claim.term()));
+    live.onTermWon(claim.term());
     List<BackupLink> gone = backups.keepOnly(claim.heir());
     if (backups.any(it -> !it.stays())) {
       claimNextTerm("the other backup has failed, too");

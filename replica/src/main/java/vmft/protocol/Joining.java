@@ -20,22 +20,22 @@ final class Joining extends Following {
   void onMessage(Message message, long now) {
     boolean snapshotDue =
         hasState ? follower.takesOver && follower.diskComplete : follower.log.horizon() == 0;
-    if (message instanceof Snapshot snapshot && snapshotDue) {
-      hasState = false;
-      follower.log.startAt(snapshot.logEnd(), snapshot.count(), snapshot.guestTicks());
-      follower.act(new Action.StartFrom(snapshot));
-    } else if (message instanceof SnapshotPart part && !hasState) {
-      follower.act(new Action.RestorePart(part.data()));
-    } else if (message instanceof Refusal refusal) {
-      follower.cannotJoin(refusal.reason());
-    } else if (message instanceof Begin begin
-        && hasState
-        && (follower.diskComplete || !follower.takesOver)
-        && begin.position().equals(follower.log.receivedEnd())) {
-      primary.setJoining(false);
-      follower.enter(new Backup(follower, this), "has the machine's state and log");
-    } else {
-      super.onMessage(message, now);
+    switch (message) {
+      case Snapshot snapshot when snapshotDue -> {
+        hasState = false;
+        follower.log.startAt(snapshot.logEnd(), snapshot.count(), snapshot.guestTicks());
+        follower.act(new Action.StartFrom(snapshot));
+      }
+      case SnapshotPart part when !hasState -> follower.act(new Action.RestorePart(part.data()));
+      case Refusal refusal -> follower.cannotJoin(refusal.reason());
+      case Begin begin
+          when hasState
+              && (follower.diskComplete || !follower.takesOver)
+              && begin.position().equals(follower.log.receivedEnd()) -> {
+        primary.setJoining(false);
+        follower.enter(new Backup(follower, this), "has the machine's state and log");
+      }
+      default -> super.onMessage(message, now);
     }
   }
 

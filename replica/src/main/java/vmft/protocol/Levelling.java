@@ -45,16 +45,16 @@ abstract sealed class Levelling extends Receiving permits AwaitingHeir, Rejoinin
 
   /** Handles the messages that both sides get. */
   final void level(Message message, long now) {
-    if (message instanceof Rejoin rejoin && other == null) {
-      other = rejoin;
-      deadline = now + timeout;
-      sendRest(now);
-    } else if (message instanceof Batch batch && other != null && !hasWholeLog()) {
-      onBatch(batch, now);
-    } else if (message instanceof Refusal refusal) {
-      suspect("the other backup refused: " + refusal.reason());
-    } else {
-      suspect("the other backup sent an unexpected " + message.getClass().getSimpleName());
+    switch (message) {
+      case Rejoin rejoin when other == null -> {
+        other = rejoin;
+        deadline = now + timeout;
+        sendRest(now);
+      }
+      case Batch batch when other != null && !hasWholeLog() -> onBatch(batch, now);
+      case Refusal refusal -> suspect("the other backup refused: " + refusal.reason());
+      default ->
+          suspect("the other backup sent an unexpected " + message.getClass().getSimpleName());
     }
   }
 

@@ -8,7 +8,6 @@ import static vmft.protocol.ReplicaState.UNPROTECTED;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
 import vmft.channel.Message.Join;
@@ -19,6 +18,7 @@ import vmft.channel.Message.Welcome;
 import vmft.channel.Peer;
 import vmft.channel.ReplicaId;
 import vmft.core.Program;
+import vmft.core.Term;
 import vmft.engine.GuestClock;
 import vmft.log.Invariants;
 import vmft.log.LogEntry;
@@ -38,7 +38,8 @@ import vmft.replay.Output;
  * <p>A machine can take a new backup while it runs, the {@link Newcomer}. That gets the machine's
  * state and the log from there on, and counts once it is close behind.
  *
- * <p>Each state is a subclass of {@link LiveState}. The states share the package-private members.
+ * <p>Each state is a subclass of {@link LiveState}. It changes this object only through the methods
+ * under "transitions". {@link LiveFigures} has what is only reported.
  */
 public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
@@ -51,37 +52,27 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   final Backups backups = new Backups(this);
   final LogSender log = new LogSender(this);
-  LiveState current = new Unprotected(this, UNPROTECTED);
+  private final LiveFigures figures = new LiveFigures(this);
+  private LiveState current = new Unprotected(this, UNPROTECTED);
 
   /** Null unless a backup is joining. */
-  Newcomer newcomer;
-
-  /** See {@link Roster.Second#OTHER_RELEASE}. */
-  boolean metOtherRelease;
-
-  /** See {@link Roster}. */
-  String slowHost = "";
+  private Newcomer newcomer;
 
   /** What this replica and its present or next backup have in common; null if it takes none. */
-  MachineIdentity identity;
+  private MachineIdentity identity;
 
-  LogPosition logEnd;
+  private LogPosition logEnd;
+  private boolean completedWritesStay = true;
+  private boolean diskSick;
 
-  /** Whether the host can share runs, and whether it is calling {@link #duringRun}. */
-  private boolean hostShares;
-
-  private boolean isDuringRun;
-
-  boolean completedWritesStay = true;
-  boolean diskSick;
-
-  long nextOwnPlanAt = Long.MIN_VALUE;
+  /** The earliest time at which a primary plans a change by itself. */
+  private long nextOwnPlanAt = Long.MIN_VALUE;
 
   /** Whether the operator has turned protection off. */
-  boolean protectionOff;
+  private boolean protectionOff;
 
   /** Why the machine is off; null while it is on. */
-  String offReason;
+  private String offReason;
 
   private LiveProtocol(
       Shared shared, LogPosition logEnd, GuestClock clock, Consumer<LogEntry> trace) {
@@ -162,7 +153,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
       BackupLink backup = live.linkTo(heir.peer(), false);
       backup.onWelcome(new Welcome());
       backup.onSnapshotTaken(live.logEnd, follower.log.horizon(), live.now());
-      var unused = backup.acknowledge(heir.acknowledgement(), live.now());
+      var _ = backup.acknowledge(heir.acknowledgement(), live.now());
       live.backups.add(backup);
     });
     live.goLive(winner.why);
@@ -204,7 +195,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
 
   private boolean fitsBesideBackup(Join join) {
     return join.second()
-        && roster().hasRoomForSecond()
+        && figures.roster().hasRoomForSecond()
         && join.channel().isNamed()
         && backups.at(join.channel()).isEmpty()
         && shared.arbiter().names(join.arbiter());
@@ -240,8 +231,9 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
       enter(new Unprotected(this, ADDING_BACKUP), COPYING);
       return;
     }
-    metOtherRelease = join.machineVersion() != identity.machineVersion();
-    if (metOtherRelease) {
+    boolean isOtherRelease = join.machineVersion() != identity.machineVersion();
+    figures.onSecondJoins(isOtherRelease);
+    if (isOtherRelease) {
       String why = "its release has other guest behaviour, so the two cannot share a log";
       act(new Action.Send(join.channel(), new Refusal(why)));
       act(new Action.CloseChannel(join.channel(), why));
@@ -523,13 +515,13 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    *
    * @param now from before the guest ran
    * @param count where the guest stands
-   * @param running whether the guest runs on at once
+   * @param guest what it does next
    */
-  public void afterRun(long now, long count, boolean running) {
+  public void afterRun(long now, long count, GuestMotion guest) {
     release();
-    current.afterRun(now, count, running);
+    current.afterRun(now, count, guest);
     if (newcomer != null) {
-      newcomer.afterRun(now, count, running);
+      newcomer.afterRun(now, count, guest);
     }
     if (offReason != null && shared.outputs().heldCount() == 0) {
       current.powerOff(now, count);
@@ -537,19 +529,13 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     checkInvariants();
   }
 
-  /** Tells that the host has threads that can act while the guest runs; see {@link #sharesRun}. */
-  public void allowSharedRuns() {
-    hostShares = true;
-  }
-
   /**
    * Whether other threads may pass acknowledgements and call {@link #duringRun} while the guest
    * runs. That spares the guest's thread the stops and the system calls of each batch. It is
    * limited to a plain primary, because nothing that it does then needs the machine.
    */
-  public boolean sharesRun() {
-    return hostShares
-        && current instanceof Primary primary
+  public boolean mayShareRun() {
+    return current instanceof Primary primary
         && !primary.plansChange()
         && newcomer == null
         && offReason == null;
@@ -560,10 +546,6 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     return backups.any(it -> it.schedule().isBusy());
   }
 
-  boolean leavesBatchToRun() {
-    return sharesRun() && !isDuringRun;
-  }
-
   /**
    * Sends the batches that are due during a shared run.
    *
@@ -572,13 +554,11 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    */
   public long duringRun(long now, long count) {
     advance(now);
-    if (!sharesRun()) {
+    if (!mayShareRun()) {
       return now;
     }
     long before = log.sentBatches();
-    isDuringRun = true;
-    current.afterRun(now, count, true);
-    isDuringRun = false;
+    current.afterRun(now, count, GuestMotion.RUNS);
     checkInvariants();
     // A further batch is likely, and to ask for an earlier call would cost the guest a system call.
     long next = now + shared.settings().log().busyInterval().toNanos();
@@ -621,7 +601,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     return shared.settings().digests();
   }
 
-  // ---- figures ---------------------------------------------------------------------------------
+  // ---- queries ---------------------------------------------------------------------------------
 
   /** What the replicas of the machine have in common; null if it takes no backup. */
   public MachineIdentity identity() {
@@ -633,72 +613,12 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     return protectionOff;
   }
 
-  public int heldOutputs() {
-    return shared.outputs().heldCount();
-  }
-
-  /** Why clients get no answers, in one line; null if nothing keeps them waiting. */
-  public String clientsWait(long now) {
-    String reason = null;
-    if (current instanceof Primary && shared.outputs().heldCount() > 0) {
-      for (BackupLink backup : backups) {
-        reason =
-            reason != null ? reason : backup.reasonForDelay(shared.outputs().waitsForReplay(), now);
-      }
-    }
-    return reason;
-  }
-
-  public Roster roster() {
-    Roster.Second second = metOtherRelease ? Roster.Second.OTHER_RELEASE : Roster.Second.POSSIBLE;
-    boolean named = self.id().isNamed() && allChannels(ReplicaId::isNamed);
-    return new Roster(
-        self.id().text(),
-        "",
-        backups.entries(),
-        newcomer != null,
-        named ? second : Roster.Second.UNSUPPORTED,
-        slowHost,
-        shared.patience().lastSuspect());
-  }
-
-  /**
-   * Why the machine would not survive the loss of its host, although it has a backup; one line, or
-   * null if it would.
-   */
-  public String weakness() {
-    if (!(current instanceof Primary primary)) {
-      return null;
-    }
-    if (!backups.any(it -> it.obstacle() == Obstacle.NONE)) {
-      return primary.best().obstacle().text();
-    }
-    return shared.arbiter().answers() ? null : "the arbiter has no majority";
-  }
-
-  /** The longest silence limit of all replicas; 0 unless the machine is protected. */
-  public long silenceLimitNanos(long now) {
-    return current instanceof Primary ? backups.max(it -> it.silenceLimit(now)) : 0;
-  }
-
   public LogPosition logEnd() {
     return logEnd;
   }
 
-  /** Packed bytes of all log entries sent, without framing. */
-  public long sentLogBytes() {
-    return log.sentBytes();
-  }
-
-  public long sentBatches() {
-    return log.sentBatches();
-  }
-
-  /** Packed bytes of log entries that the backup has not acknowledged. */
-  public long unacknowledgedBytes() {
-    return Math.max(
-        backups.max(BackupLink::unacknowledgedBytes),
-        copying().map(BackupLink::unacknowledgedBytes).orElse(0L));
+  public LiveFigures figures() {
+    return figures;
   }
 
   /**
@@ -707,26 +627,6 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
    */
   public long backupExecuted() {
     return backups.min(BackupLink::executed);
-  }
-
-  /** Upper bound of the backup's lag, in nanoseconds. */
-  public long lagNanos(long now) {
-    return worst(it -> it.lag(now));
-  }
-
-  /** How long outputs were held lately, in nanoseconds: until their log was acknowledged. */
-  public long holdNanos() {
-    return worst(BackupLink::acknowledgedAfter);
-  }
-
-  /**
-   * Returns the worst figure of the backups that protect the machine, or else of the one that joins
-   * it.
-   */
-  private long worst(ToLongFunction<BackupLink> figure) {
-    return current instanceof Primary
-        ? backups.max(figure)
-        : copying().map(figure::applyAsLong).orElse(0L);
   }
 
   /** The guest's share of its CPU, above 0 and at most 1; less while the backup is behind. */
@@ -738,7 +638,33 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     return share;
   }
 
-  // ---- the states ------------------------------------------------------------------------------
+  LiveState current() {
+    return current;
+  }
+
+  boolean isJoining() {
+    return newcomer != null;
+  }
+
+  /** See {@link #onDiskFlushed}. */
+  boolean completedWritesStay() {
+    return completedWritesStay;
+  }
+
+  boolean isDiskSick() {
+    return diskSick;
+  }
+
+  /** Returns why the machine is off, or null while it is on. */
+  String offReason() {
+    return offReason;
+  }
+
+  boolean mayPlanOwnChange(long now) {
+    return now >= nextOwnPlanAt;
+  }
+
+  // ---- transitions -----------------------------------------------------------------------------
 
   @Override
   Optional<Claiming> claiming() {
@@ -760,7 +686,7 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
   /** This replica has won its term, and continues with the backups that its claim has kept. */
   void goLive(String why) {
     partnerSilent = false;
-    metOtherRelease = false;
+    figures.onPartnersChanged();
     if (backups.size() > 0) {
       enter(new Primary(this), why);
       return;
@@ -770,6 +696,69 @@ public final class LiveProtocol extends ReplicaProtocol implements LogAppender {
     if (newcomer != null) {
       enter(new Unprotected(this, ADDING_BACKUP), COPYING);
     }
+  }
+
+  /** This replica has won the next term. */
+  void onTermWon(Term term) {
+    identity = identity.in(term);
+    act(new Action.ShowTerm(term));
+  }
+
+  /** A backup that counts has been silent for too long. */
+  void onSilent(BackupLink backup, String why) {
+    partnerSilent = true;
+    current.suspect(backup, why);
+  }
+
+  /**
+   * The newcomer is gone.
+   *
+   * @param choseArbiter whether the machine had adopted the arbiter that the newcomer named
+   */
+  void onJoinFailed(String why, boolean choseArbiter) {
+    newcomer = null;
+    if (state() == PAIRING) {
+      enterHalted(HaltCause.FAULT, why); // no client has seen this machine
+    } else if (state() == ADDING_BACKUP) {
+      if (choseArbiter) {
+        shared.arbiter().useAgain(now());
+      }
+      enter(new Unprotected(this, UNPROTECTED), why);
+    }
+  }
+
+  /**
+   * The newcomer counts from now on.
+   *
+   * @param silenceCap that its host has asked for
+   */
+  void onJoined(long silenceCap) {
+    BackupLink backup = newcomer.backup;
+    newcomer = null;
+    if (backups.size() == 0) {
+      shared.outputs().startWaiting();
+    }
+    figures.onPartnersChanged();
+    backups.add(backup);
+    shared.patience().capAt(silenceCap);
+    act(new Action.ShowTerm(identity.term()));
+  }
+
+  /**
+   * A planned change begins, or is given up.
+   *
+   * @param objection why it is given up
+   */
+  void onChangeDecided(PlannedChange change, Optional<Objection> objection) {
+    protectionOff |= objection.isEmpty() && change.kind() == PlannedChange.Kind.UNPROTECT;
+    if (protectionOff && newcomer != null) {
+      newcomer.fail(change.why());
+    }
+    act(new Action.ChangeDecided(objection));
+  }
+
+  void pauseOwnChanges(long until) {
+    nextOwnPlanAt = until;
   }
 
   BackupLink linkTo(Peer peer, boolean takesOver) {

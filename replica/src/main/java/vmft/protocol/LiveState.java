@@ -22,7 +22,7 @@ abstract sealed class LiveState permits Unprotected, WithBackup, LiveEnded {
 
   void onTick(long now) {}
 
-  void afterRun(long now, long count, boolean running) {}
+  void afterRun(long now, long count, GuestMotion guest) {}
 
   /** The machine is off, and every output has left: ends the replica if this state may. */
   void powerOff(long now, long count) {}

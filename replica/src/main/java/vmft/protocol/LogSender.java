@@ -21,13 +21,9 @@ final class LogSender {
    *
    * @param all whether the backup needs the whole log now
    */
-  void send(BackupLink backup, long now, long count, boolean running, boolean all) {
-    BatchSchedule.Guest guest =
-        !running
-            ? BatchSchedule.Guest.STANDS
-            : live.leavesBatchToRun() ? BatchSchedule.Guest.RUNS_SHARED : BatchSchedule.Guest.RUNS;
+  void send(BackupLink backup, long now, long count, GuestMotion guest, boolean all) {
     LogPosition released = live.shared.outputs().releasedEnd();
-    if (running) {
+    if (guest != GuestMotion.STANDS) {
       backup.onGuestRan();
     }
     backup.schedule().onProgress(count, released);
@@ -47,7 +43,7 @@ final class LogSender {
         .first(it -> it != backup)
         .or(() -> live.copying().filter(it -> it != backup))
         .map(BackupLink::acknowledgedEnd)
-        .orElse(live.logEnd);
+        .orElse(live.logEnd());
   }
 
   /** Takes a backup's answer to the log, and returns what is wrong with it. */

@@ -1,9 +1,5 @@
 package vmft.protocol;
 
-import static vmft.protocol.ReplicaState.ADDING_BACKUP;
-import static vmft.protocol.ReplicaState.PAIRING;
-import static vmft.protocol.ReplicaState.UNPROTECTED;
-
 import java.util.concurrent.TimeUnit;
 import vmft.channel.Message;
 import vmft.channel.Message.Hello;
@@ -56,7 +52,7 @@ final class Newcomer {
     long silence = shared.patience().with(peer).longestSilence(live.now());
     send(
         new Hello(
-            live.identity,
+            live.identity(),
             silence,
             shared.arbiter().servers(),
             takesOver,
@@ -94,15 +90,7 @@ final class Newcomer {
   void fail(String why) {
     send(new Refusal(why));
     live.act(new Action.CloseChannel(backup.id(), why));
-    live.newcomer = null;
-    if (live.state() == PAIRING) {
-      live.enterHalted(HaltCause.FAULT, why); // no client has seen this machine
-    } else if (live.state() == ADDING_BACKUP) {
-      if (choseArbiter) {
-        shared.arbiter().useAgain(live.now());
-      }
-      live.enter(new Unprotected(live, UNPROTECTED), why);
-    }
+    live.onJoinFailed(why, choseArbiter);
   }
 
   void onTick(long now) {
@@ -112,7 +100,7 @@ final class Newcomer {
     } else if (backup.pairingTimedOut(now)) {
       fail("the backup has not answered for 30 s; is a backup running there, and its host alive?");
     }
-    if (live.newcomer == this) {
+    if (live.isJoining()) {
       giveUpIfJoinFails(now);
     }
   }
@@ -134,26 +122,26 @@ final class Newcomer {
     }
   }
 
-  void afterRun(long now, long count, boolean running) {
+  void afterRun(long now, long count, GuestMotion guest) {
     if (!backup.isPaired()) {
       return;
     }
     boolean ready =
-        (guestRests ? live.completedWritesStay : mayBeginProtection())
-            && live.offReason == null
+        (guestRests ? live.completedWritesStay() : mayBeginProtection())
+            && live.offReason() == null
             && backup.isCloseBehind(now);
-    live.log.send(backup, now, count, running, ready);
+    live.log.send(backup, now, count, guest, ready);
     if (!ready) {
       return;
     }
     if (guestRests) {
-      beginProtection();
+      live.onJoined(backupsCap);
       HandingOver.begin(live, backup, "a newer release continues the machine", now);
     } else if (backup.takesOver()) {
       copyChanges(now);
     } else {
-      beginProtection();
-      if (live.current instanceof Unprotected) {
+      live.onJoined(backupsCap);
+      if (live.current() instanceof Unprotected) {
         live.enter(new Primary(live), "the new backup has the machine's state and log");
       }
     }
@@ -166,7 +154,7 @@ final class Newcomer {
   private boolean mayBeginProtection() {
     return shared.arbiter().answers()
         && backup.obstacle() == Obstacle.NONE
-        && live.current.admitsBackup()
+        && live.current().admitsBackup()
         && (backup.takesOver() ? reachesClients() : needsNoEarlierLog());
   }
 
@@ -189,17 +177,6 @@ final class Newcomer {
     guestRests = backup.nextMayBeLast();
     handOverDeadline = now + HandingOver.TIMEOUT;
     live.act(new Action.TakeSnapshot(true));
-  }
-
-  private void beginProtection() {
-    if (live.backups.size() == 0) {
-      shared.outputs().startWaiting();
-    }
-    live.newcomer = null;
-    live.metOtherRelease = false;
-    live.backups.add(backup);
-    shared.patience().capAt(backupsCap);
-    live.act(new Action.ShowTerm(live.identity.term()));
   }
 
   boolean mayRun() {

@@ -45,7 +45,7 @@ final class Primary extends WithBackup {
   @Override
   void onTick(long now) {
     super.onTick(now);
-    if (live.current == this) {
+    if (live.current() == this) {
       backups.judgePace(now);
       planOwnChange(now);
       pursueChange(now);
@@ -86,12 +86,12 @@ final class Primary extends WithBackup {
       clientsLost |= backup.reach().reachesMoreClients(live.contact(), now);
       diskLost |=
           backup.reach().aloneReachesDisk(live.diskReachable(), now)
-              || (live.diskSick && backup.obstacle() == Obstacle.NONE);
+              || (live.isDiskSick() && backup.obstacle() == Obstacle.NONE);
     }
-    if (change != null || now < live.nextOwnPlanAt) {
+    if (change != null || !live.mayPlanOwnChange(now)) {
       return;
     }
-    if (live.offReason == null && (clientsLost || diskLost)) {
+    if (live.offReason() == null && (clientsLost || diskLost)) {
       String what = clientsLost ? "the clients' network" : "the disk";
       plan(PlannedChange.Kind.HAND_OVER, best(), "its host has lost " + what, true);
     } else {
@@ -115,8 +115,8 @@ final class Primary extends WithBackup {
       return;
     }
     // The last outputs of a machine that is off would wait for a stuck backup for ever.
-    if (live.offReason != null && change.kind() != PlannedChange.Kind.DROP_STUCK) {
-      decide(Optional.of(new Objection(Objection.Cause.MACHINE_OFF, live.offReason)));
+    if (live.offReason() != null && change.kind() != PlannedChange.Kind.DROP_STUCK) {
+      decide(Optional.of(new Objection(Objection.Cause.MACHINE_OFF, live.offReason())));
       return;
     }
     boolean handsOver = change.kind() == PlannedChange.Kind.HAND_OVER;
@@ -126,7 +126,7 @@ final class Primary extends WithBackup {
     if (objection.isEmpty() && !handsOver) {
       retireBackups();
     } else if (change.isOverdue(now)) {
-      live.nextOwnPlanAt = now + REPLAN_PAUSE;
+      live.pauseOwnChanges(now + REPLAN_PAUSE);
       decide(objection.or(() -> Optional.of(whyStillWaiting(now))));
     }
   }
@@ -137,8 +137,7 @@ final class Primary extends WithBackup {
       if (change.dropsAll() || backup == change.backup()) {
         backup.retire(
             change.kind() == PlannedChange.Kind.DROP_STUCK ? "its backup has failed: " + why : why);
-        live.slowHost =
-            backup.entry().pace() == Roster.Pace.SLOW ? backup.entry().host() : live.slowHost;
+        live.figures().onDismissed(backup.entry());
       }
     }
     decide(Optional.empty());
@@ -146,7 +145,7 @@ final class Primary extends WithBackup {
   }
 
   private Objection whyStillWaiting(long now) {
-    return live.completedWritesStay
+    return live.completedWritesStay()
         ? PlannedChange.lagOf(change.backup(), now)
         : new Objection(
             Objection.Cause.DISK_NOT_FLUSHED,
@@ -159,23 +158,19 @@ final class Primary extends WithBackup {
   private void decide(Optional<Objection> objection) {
     guestRests = false;
     if (change != null) {
-      live.protectionOff |= objection.isEmpty() && change.kind() == PlannedChange.Kind.UNPROTECT;
-      if (live.protectionOff && live.newcomer != null) {
-        live.newcomer.fail(change.why());
-      }
+      live.onChangeDecided(change, objection);
       change = null;
-      live.act(new Action.ChangeDecided(objection));
     }
   }
 
   @Override
-  void afterRun(long now, long count, boolean running) {
+  void afterRun(long now, long count, GuestMotion guest) {
     boolean leaves =
         guestRests
-            && live.completedWritesStay
-            && live.offReason == null
+            && live.completedWritesStay()
+            && live.offReason() == null
             && change.backup().isCloseBehind(now);
-    sendLog(now, count, running, leaves);
+    sendLog(now, count, guest, leaves);
     if (leaves) {
       PlannedChange handOver = change;
       decide(Optional.empty());
@@ -186,8 +181,8 @@ final class Primary extends WithBackup {
   @Override
   void powerOff(long now, long count) {
     if (!backups.any(it -> !it.isInStep())) {
-      sendLog(now, count, false, true); // tells the backups that every output has left
-      decide(Optional.of(new Objection(Objection.Cause.MACHINE_OFF, live.offReason)));
+      sendLog(now, count, GuestMotion.STANDS, true); // tells the backups that every output has left
+      decide(Optional.of(new Objection(Objection.Cause.MACHINE_OFF, live.offReason())));
       live.closeAndPowerOff();
     }
   }

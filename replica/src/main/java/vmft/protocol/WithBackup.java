@@ -28,23 +28,22 @@ abstract sealed class WithBackup extends LiveState
         backup.onTurn(now);
         Optional<Suspicion> suspicion = backup.suspicion(now);
         if (suspicion.isPresent()) {
-          live.partnerSilent = true;
-          live.current.suspect(backup, suspicion.get().toString());
+          live.onSilent(backup, suspicion.get().toString());
         }
       }
     }
   }
 
   @Override
-  void afterRun(long now, long count, boolean running) {
-    sendLog(now, count, running, false);
+  void afterRun(long now, long count, GuestMotion guest) {
+    sendLog(now, count, guest, false);
   }
 
   /** See {@link LogSender#send}. */
-  final void sendLog(long now, long count, boolean running, boolean all) {
+  final void sendLog(long now, long count, GuestMotion guest, boolean all) {
     for (BackupLink backup : backups) {
       if (backup.stays()) {
-        live.log.send(backup, now, count, running, all);
+        live.log.send(backup, now, count, guest, all);
       }
     }
   }

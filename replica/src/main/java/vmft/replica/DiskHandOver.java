@@ -61,7 +61,7 @@ final class DiskHandOver {
   /** A machine from a snapshot may have outstanding requests; a new one has none. */
   void onOpened(LiveDisk disk) {
     if (opening && machine.diskRequestsMade() > 0) {
-      var unused = disk.takeOver();
+      var _ = disk.takeOver();
     }
     opening = false;
   }

@@ -134,7 +134,7 @@ public final class FollowerReplica extends Replica {
   private static void initialize(Class<?> type) {
     try {
       MethodHandles.lookup().ensureInitialized(type);
-      var unused = type.getNestMembers(); // loads the nested classes
+      var _ = type.getNestMembers(); // loads the nested classes
     } catch (IllegalAccessException e) {
       throw new IllegalStateException(e); // they are public
     }
@@ -379,22 +379,15 @@ public final class FollowerReplica extends Replica {
 
   @Override
   void carryOut(Action action) {
-    if (action instanceof Action.StartFrom start) {
-      startFrom(start.snapshot());
-    } else if (action instanceof Action.RestorePart part) {
-      restore(part.data());
-    } else if (action instanceof Action.Discard discard) {
-      ports.transmittedByPrimary(discard.output());
-    } else if (action instanceof Action.OpenDisk open) {
-      ports.openDisk(open.term());
-    } else if (action instanceof Action.ReadHolder read) {
-      ports.readHolder(read.machine());
-    } else if (action instanceof Action.Connect connect) {
-      ports.connect(connect);
-    } else if (action instanceof Action.TakeOver) {
-      takeOver();
-    } else {
-      throw new IllegalStateException("follower: action=" + action);
+    switch (action) {
+      case Action.StartFrom start -> startFrom(start.snapshot());
+      case Action.RestorePart part -> restore(part.data());
+      case Action.Discard discard -> ports.transmittedByPrimary(discard.output());
+      case Action.OpenDisk open -> ports.openDisk(open.term());
+      case Action.ReadHolder read -> ports.readHolder(read.machine());
+      case Action.Connect connect -> ports.connect(connect);
+      case Action.TakeOver _ -> takeOver();
+      default -> throw new IllegalStateException("follower: action=" + action);
     }
   }
 

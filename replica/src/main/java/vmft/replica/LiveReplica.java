@@ -21,6 +21,8 @@ import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
 import vmft.net.AddressObserver;
 import vmft.protocol.Action;
+import vmft.protocol.GuestMotion;
+import vmft.protocol.LiveFigures;
 import vmft.protocol.LiveProtocol;
 import vmft.protocol.Objection;
 import vmft.protocol.Rejection;
@@ -165,7 +167,7 @@ public final class LiveReplica extends Replica {
   void takeOver(Iterable<Output> unlogged, FollowerDisk followerDisk, long now) {
     loggedFrames.onTakeover(now);
     recordOutputs(unlogged);
-    var unused = reviveIfCrashed(now);
+    var _ = reviveIfCrashed(now);
     int resubmitted = disk.takeOver();
     followerDisk.takeUnusedAnswers().forEach(diskHandOver::onAnswer);
     if (resubmitted > 0) {
@@ -178,7 +180,8 @@ public final class LiveReplica extends Replica {
       milestones.report(Milestone.Kind.ADDRESS_ANNOUNCED, "");
     }
     advanceStore(now);
-    protocol.afterRun(now, machine.count(), false); // releases what the old primary held
+    protocol.afterRun(
+        now, machine.count(), GuestMotion.STANDS); // releases what the old primary held
     carryOutActions();
   }
 
@@ -186,7 +189,7 @@ public final class LiveReplica extends Replica {
   void resume(Iterable<Output> unlogged) {
     offReason = null;
     disk = LiveDisk.of(machine, ports);
-    var unused = disk.takeOver();
+    var _ = disk.takeOver();
     recordOutputs(unlogged);
   }
 
@@ -206,20 +209,20 @@ public final class LiveReplica extends Replica {
 
   @Override
   public void onInput(Input input) {
-    if (input instanceof Input.Frame frame) {
-      if (!loggedFrames.take(frame.bytes(), milestones.now)) {
-        inputs.addFrame(frame.bytes());
+    switch (input) {
+      case Input.Frame frame -> {
+        if (!loggedFrames.take(frame.bytes(), milestones.now)) {
+          inputs.addFrame(frame.bytes());
+        }
       }
-    } else if (input instanceof Input.ConsoleByte console) {
-      inputs.addConsoleBytes(new byte[] {console.value()});
-    } else if (input instanceof Input.ConsoleText text) {
-      if (text.position() == loop.consoleTaken() + inputs.consoleWaiting()) {
-        inputs.addConsoleBytes(text.bytes());
+      case Input.ConsoleByte console -> inputs.addConsoleBytes(new byte[] {console.value()});
+      case Input.ConsoleText text -> {
+        if (text.position() == loop.consoleTaken() + inputs.consoleWaiting()) {
+          inputs.addConsoleBytes(text.bytes());
+        }
       }
-    } else if (input instanceof Input.DiskAnswered answered) {
-      diskHandOver.onAnswer(answered.answer());
-    } else if (input instanceof Input.Operator operator) {
-      command(operator.command(), milestones.now);
+      case Input.DiskAnswered answered -> diskHandOver.onAnswer(answered.answer());
+      case Input.Operator operator -> command(operator.command(), milestones.now);
     }
   }
 
@@ -337,7 +340,7 @@ public final class LiveReplica extends Replica {
     protocol.onTick(now);
     diskHandOver.stayOrLeave(disk);
     if (state().isLive()) { // while it claims the next term, nothing has changed for clients
-      milestones.onClientsWait(protocol.clientsWait(now));
+      milestones.onClientsWait(protocol.figures().clientsWait(now));
     }
     carryOutActions();
     disk.onBackupExecuted(protocol.backupExecuted(), protocol.snapshotChannel().isPresent());
@@ -373,7 +376,7 @@ public final class LiveReplica extends Replica {
     if (!waitsForStore) {
       advanceStore(now);
     }
-    protocol.afterRun(now, machine.count(), ran);
+    protocol.afterRun(now, machine.count(), ran ? run.motion() : GuestMotion.STANDS);
     carryOutActions();
     if (waitsForStore) {
       onStore(now);
@@ -498,7 +501,7 @@ public final class LiveReplica extends Replica {
     return !machine.poweredOff()
         && (state().isUnprotected()
             || state() == ReplicaState.CLAIMING_TO_STAY_LIVE
-            || protocol.weakness() != null);
+            || protocol.figures().weakness() != null);
   }
 
   /**
@@ -591,19 +594,20 @@ public final class LiveReplica extends Replica {
 
   @Override
   void carryOut(Action action) {
-    if (action instanceof Action.Release release) {
-      if (!ports.tether().takes(release.output())) {
-        transmit(release.output());
+    switch (action) {
+      case Action.Release release -> {
+        if (!ports.tether().takes(release.output())) {
+          transmit(release.output());
+        }
       }
-    } else if (action instanceof Action.TakeSnapshot wanted) {
-      snapshots.takeSnapshot(wanted.onlyChanges());
-    } else if (action instanceof Action.ChangeDecided decided) {
-      if (operator != null) {
-        operator.accept(decided.objection());
-        operator = null;
+      case Action.TakeSnapshot wanted -> snapshots.takeSnapshot(wanted.onlyChanges());
+      case Action.ChangeDecided decided -> {
+        if (operator != null) {
+          operator.accept(decided.objection());
+          operator = null;
+        }
       }
-    } else {
-      throw new IllegalStateException("live replica: action=" + action);
+      default -> throw new IllegalStateException("live replica: action=" + action);
     }
   }
 
@@ -655,6 +659,7 @@ public final class LiveReplica extends Replica {
   public ReplicaStatus status(long now) {
     boolean isProtected = state() == ReplicaState.PRIMARY;
     MachineIdentity identity = protocol.identity();
+    LiveFigures figures = protocol.figures();
     return new ReplicaStatus(
         state(),
         reason(),
@@ -663,19 +668,19 @@ public final class LiveReplica extends Replica {
         machine.count(),
         new ReplicaStatus.Pace(
             isProtected ? machine.count() - protocol.backupExecuted() : 0,
-            protocol.lagNanos(now),
+            figures.lagNanos(now),
             protocol.cpuShare(),
-            protocol.holdNanos()),
-        new ReplicaStatus.Log(protocol.logEnd().value(), protocol.sentLogBytes(), 0),
+            figures.holdNanos()),
+        new ReplicaStatus.Log(protocol.logEnd().value(), figures.sentLogBytes(), 0),
         new ReplicaStatus.Pending(
-            protocol.heldOutputs(), protocol.unacknowledgedBytes(), machine.diskRequests().size()),
-        new ReplicaStatus.Work(protocol.sentBatches(), machine.returnsToJava()),
+            figures.heldOutputs(), figures.unacknowledgedBytes(), machine.diskRequests().size()),
+        new ReplicaStatus.Work(figures.sentBatches(), machine.returnsToJava()),
         identity == null ? null : identity.machine().name(),
         identity == null ? 0 : identity.term().number(),
         protocol.protectionOff(),
-        protocol.clientsWait(now),
-        protocol.weakness(),
-        new ReplicaStatus.Tolerance(protocol.silenceLimitNanos(now), protocol.silenceCapNanos()),
-        protocol.roster());
+        figures.clientsWait(now),
+        figures.weakness(),
+        new ReplicaStatus.Tolerance(figures.silenceLimitNanos(now), protocol.silenceCapNanos()),
+        figures.roster());
   }
 }

@@ -2,12 +2,13 @@ package vmft.replica;
 
 import java.util.concurrent.TimeUnit;
 import vmft.engine.StopReason;
+import vmft.protocol.GuestMotion;
 import vmft.protocol.LiveProtocol;
 import vmft.replay.ReplayableMachine;
 
 /**
  * The run of a live guest from one stop to the next. If the protocol {@linkplain
- * LiveProtocol#sharesRun shares} it, other threads use the replica meanwhile. {@link
+ * LiveProtocol#mayShareRun shares} it, other threads use the replica meanwhile. {@link
  * GuardedMachine} keeps them away from the machine.
  */
 final class LiveRun {
@@ -31,9 +32,13 @@ final class LiveRun {
     this.machine = machine;
     this.ports = ports;
     this.protocol = protocol;
-    if (ports.canShareRuns()) {
-      protocol.allowSharedRuns();
-    }
+  }
+
+  /** Returns how the guest would run now. */
+  GuestMotion motion() {
+    return ports.canShareRuns() && protocol.mayShareRun()
+        ? GuestMotion.RUNS_SHARED
+        : GuestMotion.RUNS;
   }
 
   /**
@@ -45,7 +50,7 @@ final class LiveRun {
   StopReason until(long limit, long due, long now) {
     endsAt = Math.min(protocol.runDeadline(now), due);
     long deadline = Math.min(endsAt, protocol.nextDeadline());
-    if (!protocol.sharesRun()) {
+    if (motion() == GuestMotion.RUNS) {
       ports.stopGuestAt(deadline);
       return machine.run(limit);
     }

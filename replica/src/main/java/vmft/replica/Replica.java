@@ -281,22 +281,20 @@ public abstract sealed class Replica permits LiveReplica, FollowerReplica {
   final void carryOutActions() {
     milestones.outputs.onAcknowledged(protocol().acknowledgedEnd(), logEnd());
     for (Action action : protocol().takeActions()) {
-      if (action instanceof Action.Send send) {
-        beforeSending(send.message());
-        ports.send(send.channel(), send.message());
-      } else if (action instanceof Action.SendHeartbeat beat) {
-        ports.sendHeartbeat(beat.channel(), beat.heartbeat());
-      } else if (action instanceof Action.CloseChannel close) {
-        ports.closeChannel(close.channel(), close.reason());
-      } else if (action instanceof Action.ClaimTerm claim) {
-        milestones.report(Milestone.Kind.CLAIM_SENT, "");
-        ports.claimTerm(claim);
-      } else if (action instanceof Action.AskArbiter question) {
-        ports.askArbiter(question);
-      } else if (action instanceof Action.ShowTerm shown) {
-        ports.showTerm(shown.term());
-      } else {
-        carryOut(action);
+      switch (action) {
+        case Action.Send send -> {
+          beforeSending(send.message());
+          ports.send(send.channel(), send.message());
+        }
+        case Action.SendHeartbeat beat -> ports.sendHeartbeat(beat.channel(), beat.heartbeat());
+        case Action.CloseChannel close -> ports.closeChannel(close.channel(), close.reason());
+        case Action.ClaimTerm claim -> {
+          milestones.report(Milestone.Kind.CLAIM_SENT, "");
+          ports.claimTerm(claim);
+        }
+        case Action.AskArbiter question -> ports.askArbiter(question);
+        case Action.ShowTerm shown -> ports.showTerm(shown.term());
+        default -> carryOut(action);
       }
     }
     ports.flushOutputs();

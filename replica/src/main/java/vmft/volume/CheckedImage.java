@@ -295,7 +295,7 @@ public final class CheckedImage implements BlockStore {
     }
     if (!blocks.damaged.isEmpty()) {
       // The guest may have overwritten them meanwhile.
-      var unused = locked(() -> repair(blocks, offers) || noteDamage(blocks));
+      var _ = locked(() -> repair(blocks, offers) || noteDamage(blocks));
       // A backup that lags may be about to write them.
       blocks.damagedEverywhere = heardAll && !locked(() -> table.isChanging(region));
     }
@@ -326,7 +326,7 @@ public final class CheckedImage implements BlockStore {
   /** Reads blocks again, and returns whether the offers have made all of them intact. */
   private boolean repair(Blocks blocks, List<Blocks> offers) throws IOException {
     offers.forEach(offer -> table.offer(layout.regionOf(blocks.first), offer.data));
-    var unused = verify(blocks);
+    var _ = verify(blocks);
     for (int index : blocks.damaged.stream().toArray()) {
       int place = layout.indexOf(blocks.first + index);
       BlockChecksum expected = blocks.expected.get(index);

@@ -314,7 +314,7 @@ final class ChecksumTable {
   void scrubPage(int region) throws IOException {
     if (!unsaved.get(region)) {
       pages.remove(region);
-      var unused = page(region, Reading.UNCACHED);
+      var _ = page(region, Reading.UNCACHED);
     }
   }
 

@@ -15,7 +15,6 @@ import vmft.log.LogEntry.OutputProduced;
 import vmft.log.LogEntry.TimerExpired;
 import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
-import vmft.protocol.BatchSchedule.Guest;
 
 class BackupLinkTest {
   private static final long MS = 1_000_000;
@@ -51,24 +50,24 @@ class BackupLinkTest {
   void longSeriesOfFlushesSharesBatchesUntilTheNextOutput() {
     for (int flush = 0; flush <= BatchSchedule.MAX_URGENT_FLUSHES; flush++) {
       link.schedule().onFlushRequested();
-      assertThat(link.schedule().isDue(0, horizon, Guest.STANDS))
+      assertThat(link.schedule().isDue(0, horizon, GuestMotion.STANDS))
           .isEqualTo(flush < BatchSchedule.MAX_URGENT_FLUSHES);
       take();
     }
     link.append(new OutputProduced(horizon, OutputKind.CONSOLE, 1, 0));
     take();
     link.schedule().onFlushRequested();
-    assertThat(link.schedule().isDue(0, horizon, Guest.STANDS)).isTrue();
+    assertThat(link.schedule().isDue(0, horizon, GuestMotion.STANDS)).isTrue();
   }
 
   @Test
   void outputsOfABusyGuestShareABatchForAMillisecond() {
-    var unused = link.heartbeatIfDue(0);
+    var _ = link.heartbeatIfDue(0);
     link.append(new OutputProduced(horizon, OutputKind.FRAME, 1, 0));
-    assertThat(link.schedule().isDue(MS - 1, horizon, Guest.RUNS)).isFalse();
+    assertThat(link.schedule().isDue(MS - 1, horizon, GuestMotion.RUNS)).isFalse();
     assertThat(link.nextDeadline()).isEqualTo(MS);
     link.append(new OutputProduced(horizon, OutputKind.FRAME, 1, 0));
-    assertThat(link.schedule().isDue(MS, horizon, Guest.RUNS)).isTrue();
+    assertThat(link.schedule().isDue(MS, horizon, GuestMotion.RUNS)).isTrue();
     assertThat(link.takeBatch(MS, horizon, LogPosition.START, LogPosition.START).entryCount())
         .isEqualTo(2);
     assertThat(link.nextDeadline()).isGreaterThan(2 * MS);
@@ -77,17 +76,19 @@ class BackupLinkTest {
   @Test
   void guestsThreadSendsOnlyWhatTheSharingThreadHasMissed() {
     link.append(new OutputProduced(horizon, OutputKind.FRAME, 1, 0));
-    assertThat(link.schedule().isDue(MS, horizon, Guest.RUNS_SHARED)).as("the first").isTrue();
-    link.schedule().onDecided(Guest.RUNS_SHARED, true);
-    link.schedule().onDecided(Guest.RUNS_SHARED, true);
-    assertThat(link.schedule().isDue(2 * MS - 1, horizon, Guest.RUNS_SHARED)).isFalse();
-    assertThat(link.schedule().isDue(2 * MS, horizon, Guest.RUNS_SHARED)).isTrue();
+    assertThat(link.schedule().isDue(MS, horizon, GuestMotion.RUNS_SHARED))
+        .as("the first")
+        .isTrue();
+    link.schedule().onDecided(GuestMotion.RUNS_SHARED, true);
+    link.schedule().onDecided(GuestMotion.RUNS_SHARED, true);
+    assertThat(link.schedule().isDue(2 * MS - 1, horizon, GuestMotion.RUNS_SHARED)).isFalse();
+    assertThat(link.schedule().isDue(2 * MS, horizon, GuestMotion.RUNS_SHARED)).isTrue();
   }
 
   @Test
   void outputOfAGuestThatStandsNeedsABatchAtOnce() {
     link.append(new OutputProduced(horizon, OutputKind.FRAME, 1, 0));
-    assertThat(link.schedule().isDue(0, horizon, Guest.STANDS)).isTrue();
+    assertThat(link.schedule().isDue(0, horizon, GuestMotion.STANDS)).isTrue();
   }
 
   @Test
@@ -192,14 +193,14 @@ class BackupLinkTest {
     idle.onSnapshotTaken(LogPosition.START, 0, 0);
     idle.beginProtection();
     idle.takeBatch(0, 50, LogPosition.START, LogPosition.START);
-    assertThat(idle.schedule().isDue(374 * MS, 50, Guest.STANDS)).isFalse();
-    assertThat(idle.schedule().isDue(375 * MS, 50, Guest.STANDS)).isTrue();
+    assertThat(idle.schedule().isDue(374 * MS, 50, GuestMotion.STANDS)).isFalse();
+    assertThat(idle.schedule().isDue(375 * MS, 50, GuestMotion.STANDS)).isTrue();
     assertThat(idle.heartbeatIfDue(300 * MS)).isPresent();
     assertThat(idle.nextDeadline()).as("the next heartbeat").isEqualTo(425 * MS);
 
     idle.schedule().onProgress(51, LogPosition.START);
-    assertThat(idle.schedule().isDue(50 * MS, 51, Guest.STANDS)).isTrue();
+    assertThat(idle.schedule().isDue(50 * MS, 51, GuestMotion.STANDS)).isTrue();
     idle.schedule().onProgress(50, new LogPosition(1));
-    assertThat(idle.schedule().isDue(50 * MS, 50, Guest.STANDS)).isTrue();
+    assertThat(idle.schedule().isDue(50 * MS, 50, GuestMotion.STANDS)).isTrue();
   }
 }

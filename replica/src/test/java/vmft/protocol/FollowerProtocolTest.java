@@ -543,7 +543,7 @@ class FollowerProtocolTest {
       actions.add(action);
       if (action instanceof Action.TakeOver) {
         live = backup.takeOver(backup.continuingClock(now, 0), entry -> {});
-        live.afterRun(now, 0, false);
+        live.afterRun(now, 0, GuestMotion.STANDS);
         actions.addAll(live.takeActions());
       }
     }

@@ -472,13 +472,13 @@ class JoinTest {
 
   @Test
   void primaryReportsTheLongerSilenceLimitOfThePair() {
-    assertThat(live.silenceLimitNanos(now)).isZero();
+    assertThat(live.figures().silenceLimitNanos(now)).isZero();
     join(OWN);
     turns(8);
     joiner.shared.patience().with(Peer.UNNAMED).onSilence(700 * MS, now);
     turns(4);
     assertThat(joiner.silenceLimitNanos(now)).isEqualTo(2_800 * MS);
-    assertThat(live.silenceLimitNanos(now)).isEqualTo(2_800 * MS);
+    assertThat(live.figures().silenceLimitNanos(now)).isEqualTo(2_800 * MS);
   }
 
   @Test
@@ -489,7 +489,7 @@ class JoinTest {
         .onSilence(60_000 * MS, now); // without a cap, 10 s from now on
     join(OWN, capped(600));
     turns(8);
-    assertThat(live.silenceLimitNanos(now)).isEqualTo(600 * MS);
+    assertThat(live.figures().silenceLimitNanos(now)).isEqualTo(600 * MS);
 
     for (int takeover = 0; takeover < 2; takeover++) {
       long silentSince = now;
@@ -504,7 +504,7 @@ class JoinTest {
       turns(8);
       assertThat(live.state()).isEqualTo(PRIMARY);
       assertThat(joiner.silenceCapNanos()).isEqualTo(600 * MS);
-      assertThat(live.silenceLimitNanos(now)).isEqualTo(600 * MS);
+      assertThat(live.figures().silenceLimitNanos(now)).isEqualTo(600 * MS);
     }
   }
 
@@ -562,7 +562,7 @@ class JoinTest {
   private void turn() {
     now += 10 * MS;
     live.onTick(now);
-    live.afterRun(now, count, true);
+    live.afterRun(now, count, GuestMotion.RUNS);
     deliver();
     if (joiner != null) {
       long executed = joinerStands ? Math.min(70, log.horizon()) : log.horizon();

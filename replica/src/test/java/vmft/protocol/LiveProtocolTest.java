@@ -156,7 +156,7 @@ class LiveProtocolTest {
   @Test
   void guestWaitsWhenTooMuchLogIsUnacknowledged() {
     pair();
-    while (primary.unacknowledgedBytes() <= 1000) {
+    while (primary.figures().unacknowledgedBytes() <= 1000) {
       primary.append(new TimerExpired(count += 300));
       turn();
     }
@@ -262,9 +262,9 @@ class LiveProtocolTest {
     turn();
     Runnable slowBackup = () -> deliverBeat(new Acknowledgement(LogPosition.START, 0, true));
     passTime(300, slowBackup);
-    assertThat(primary.clientsWait(now)).isNull();
+    assertThat(primary.figures().clientsWait(now)).isNull();
     passTime(100, slowBackup);
-    assertThat(primary.clientsWait(now))
+    assertThat(primary.figures().clientsWait(now))
         .isEqualTo("the backup has not acknowledged the log for 0.4 s");
     passTime(510, slowBackup);
     assertThat(primary.state()).isEqualTo(CLAIMING_TO_STAY_LIVE);
@@ -285,7 +285,8 @@ class LiveProtocolTest {
     Runnable fullBackup = () -> deliverBeat(new Acknowledgement(received, ++executed[0], true));
     passTime(9_900, fullBackup);
     assertThat(primary.state()).isEqualTo(PRIMARY);
-    assertThat(primary.clientsWait(now)).startsWith("the backup has not acknowledged the log");
+    assertThat(primary.figures().clientsWait(now))
+        .startsWith("the backup has not acknowledged the log");
     passTime(30_000, fullBackup);
     assertThat(primary.state()).isEqualTo(CLAIMING_TO_STAY_LIVE);
     assertThat(primary.reason()).startsWith("no acknowledgement");
@@ -308,14 +309,14 @@ class LiveProtocolTest {
     output("a");
     turn();
     passTime(600, () -> deliverBeat(new Acknowledgement(LogPosition.START, 0, true)));
-    assertThat(primary.clientsWait(now)).isNotNull();
+    assertThat(primary.figures().clientsWait(now)).isNotNull();
     acknowledgeEverything();
     turn();
-    assertThat(primary.clientsWait(now)).isNull();
+    assertThat(primary.figures().clientsWait(now)).isNull();
     output("b");
     turn();
     passTime(600, () -> deliverBeat(new Acknowledgement(new LogPosition(1), 0, true)));
-    assertThat(primary.clientsWait(now)).isNull();
+    assertThat(primary.figures().clientsWait(now)).isNull();
   }
 
   private void deliverBeat(Acknowledgement acknowledgement) {
@@ -441,10 +442,10 @@ class LiveProtocolTest {
     assertThat(alone.mayRun()).isTrue();
     Output output = new Output(5, OutputKind.CONSOLE, new byte[] {'x'});
     alone.onOutput(output, alone.append(output.entry()));
-    alone.afterRun(0, 5, true);
+    alone.afterRun(0, 5, GuestMotion.RUNS);
     assertThat(alone.takeActions()).containsExactly(new Action.Release(output));
     alone.onMachineOff(5, "switched off");
-    alone.afterRun(0, 5, false);
+    alone.afterRun(0, 5, GuestMotion.STANDS);
     assertThat(alone.state()).isEqualTo(POWERED_OFF);
   }
 
@@ -504,7 +505,7 @@ class LiveProtocolTest {
     long[] executed = {1_000};
     Runnable slowBackup = () -> acknowledge(++executed[0], "");
     passTime(1_500, slowBackup);
-    assertThat(primary.lagNanos(now)).isGreaterThan(1_000 * MS);
+    assertThat(primary.figures().lagNanos(now)).isGreaterThan(1_000 * MS);
     primary.onNetwork(false);
     passTime(5_000, slowBackup);
     assertThat(primary.state()).isEqualTo(PRIMARY);
@@ -540,13 +541,13 @@ class LiveProtocolTest {
     pair();
     primary.onNetwork(Contact.FULL);
     passTime(900, () -> acknowledge(Contact.UNPROVEN));
-    assertThat(primary.roster().backups().get(0).cutOff()).isFalse();
+    assertThat(primary.figures().roster().backups().get(0).cutOff()).isFalse();
     assertThat(primary.handOver("why")).isEmpty();
     passTime(2_000, () -> acknowledge(Contact.UNPROVEN));
-    assertThat(primary.roster().backups().get(0).cutOff()).isTrue();
+    assertThat(primary.figures().roster().backups().get(0).cutOff()).isTrue();
     assertThat(obstacles()).containsExactly("the backup does not reach the clients' network");
     passTime(20, () -> acknowledge(Contact.FULL));
-    assertThat(primary.roster().backups().get(0).cutOff()).isFalse();
+    assertThat(primary.figures().roster().backups().get(0).cutOff()).isFalse();
   }
 
   private void acknowledge(Contact contact) {
@@ -679,7 +680,7 @@ class LiveProtocolTest {
     turn();
     acknowledgeEverything();
     assertThat(released()).containsExactly("a");
-    assertThat(primary.weakness()).contains("the arbiter");
+    assertThat(primary.figures().weakness()).contains("the arbiter");
   }
 
   private void aliveWithoutArbiter() {
@@ -906,7 +907,7 @@ class LiveProtocolTest {
 
   private void turn() {
     primary.onTick(now);
-    primary.afterRun(now, count, running);
+    primary.afterRun(now, count, running ? GuestMotion.RUNS : GuestMotion.STANDS);
     collect();
   }
 

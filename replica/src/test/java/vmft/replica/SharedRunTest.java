@@ -184,7 +184,7 @@ class SharedRunTest {
 
   private void turn(long now) {
     machine.stopAfter(10);
-    var unused = replica.turn(now);
+    var _ = replica.turn(now);
   }
 
   private void acknowledge(LogPosition end, long now) {

@@ -131,7 +131,7 @@ final class TestVolume implements CheckedImage.Observer, ImageCopy.Keeper {
       try (BlockStore file = FileStore.peek(image)) {
         ByteBuffer data = ByteBuffer.allocate((int) range.length());
         file.read(range.offset(), data);
-        var unused = taker.test(data.array());
+        var _ = taker.test(data.array());
         return true;
       } catch (IOException e) {
         throw new UncheckedIOException(e);

@@ -137,7 +137,7 @@ public final class CheckpointSaver implements Consumer<LogEntry> {
     boolean ended = false;
     while (!ended && !answer.isDone()) {
       try {
-        var unused = answer.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = answer.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
         ended = replica.awaitEnd(Duration.ZERO); // an ended replica never answers
       } catch (ExecutionException e) {

@@ -1,7 +1,6 @@
 package vmft.replica.runtime;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -9,7 +8,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongPredicate;
@@ -62,14 +60,7 @@ final class ReplicaAgent implements AutoCloseable {
   private final CompletableFuture<Void> outcome = new CompletableFuture<>();
   private Thread thread;
 
-  /** Has one permit while the thread sleeps or shares a run. Its holder may use the replica. */
-  private final Semaphore free = new Semaphore(0);
-
-  /** Whether the guest runs while the permit is out. The permit guards it. */
-  private boolean isRunShared;
-
-  /** The system calls that the permit's holder makes after it has returned the permit. */
-  private final List<Runnable> afterReturn = new ArrayList<>();
+  private final Loan loan = new Loan(this::fail);
 
   /** Replaced on the agent's thread when a follower takes over. */
   private Replica replica;
@@ -117,7 +108,7 @@ final class ReplicaAgent implements AutoCloseable {
   }
 
   private boolean continueRun(long now) {
-    long next = isRunShared ? replica.duringRun(now) : now;
+    long next = loan.isRunShared() ? replica.duringRun(now) : now;
     if (next > now) {
       alarm.setTo(next);
     }
@@ -125,19 +116,17 @@ final class ReplicaAgent implements AutoCloseable {
   }
 
   void beginSharedRun() {
-    isRunShared = true;
-    free.release();
+    loan.offer(true);
   }
 
   void endSharedRun() {
-    free.acquireUninterruptibly();
-    isRunShared = false;
+    loan.takeBack();
   }
 
   /** Makes a system call. During a shared run that comes later, or the guest might wait for it. */
   void write(Runnable call) {
-    if (isRunShared) {
-      afterReturn.add(call);
+    if (loan.isRunShared()) {
+      loan.afterReturn(call);
     } else {
       call.run();
     }
@@ -150,24 +139,7 @@ final class ReplicaAgent implements AutoCloseable {
    * @return what the work has returned; false if it could not start
    */
   private boolean borrow(LongPredicate work) {
-    if (!free.tryAcquire()) {
-      return false;
-    }
-    try {
-      return !closed && inbox.isEmpty() && work.test(System.nanoTime());
-    } catch (Throwable e) { // as in run
-      fail(e);
-      return true;
-    } finally {
-      List<Runnable> calls = List.copyOf(afterReturn);
-      afterReturn.clear();
-      free.release();
-      try {
-        calls.forEach(Runnable::run);
-      } catch (Throwable e) { // or the alarm's thread would end, and stop no guest any more
-        fail(e);
-      }
-    }
+    return loan.borrow(() -> !closed && inbox.isEmpty() && work.test(System.nanoTime()));
   }
 
   /** Ends the duty cycle for a bug that another thread has met. */
@@ -213,7 +185,7 @@ final class ReplicaAgent implements AutoCloseable {
           if (needsAnswer) {
             replica.acknowledge(now);
             if (replica.needsTurn(now)) {
-              afterReturn.add(() -> deposit(NOTHING));
+              loan.afterReturn(() -> deposit(NOTHING));
             }
           }
           return true;
@@ -235,17 +207,18 @@ final class ReplicaAgent implements AutoCloseable {
 
   /** A recent status. While the replica sleeps, it includes the last turn. */
   ReplicaStatus status() {
-    if (outdated && sleeping && free.tryAcquire()) {
-      try {
-        if (!isRunShared) {
-          latest = replica.status(System.nanoTime());
-          outdated = false;
-        }
-      } finally {
-        free.release();
-      }
+    if (outdated && sleeping) {
+      var _ = loan.borrow(this::renewStatus);
     }
     return latest;
+  }
+
+  private boolean renewStatus() {
+    if (!loan.isRunShared()) {
+      latest = replica.status(System.nanoTime());
+      outdated = false;
+    }
+    return true;
   }
 
   /** When the machine became protected or lost its protection, in monotonic nanoseconds. */
@@ -394,13 +367,13 @@ final class ReplicaAgent implements AutoCloseable {
   private void sleepUntil(long due, long now) {
     sleeping = true;
     if (inbox.isEmpty() && !closed) { // later deposits see "sleeping" and wake this thread
-      free.release();
+      loan.offer(false);
       if (due == Long.MAX_VALUE) {
         LockSupport.park(this);
       } else {
         LockSupport.parkNanos(this, due - now);
       }
-      free.acquireUninterruptibly();
+      loan.takeBack();
     }
     sleeping = false;
   }

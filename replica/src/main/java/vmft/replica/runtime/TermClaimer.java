@@ -47,7 +47,7 @@ public final class TermClaimer implements AutoCloseable {
   public TermClaimer(Supplier<TestAndSet> service, Duration timeout, Consumer<Boolean> probes) {
     this.timeout = timeout;
     this.probes = probes;
-    var unused = LoggerFactory.getILoggerFactory(); // SLF4J complains if two threads load it
+    var _ = LoggerFactory.getILoggerFactory(); // SLF4J complains if two threads load it
     arbiter =
         CompletableFuture.supplyAsync(service, TermClaimer::start)
             .thenCompose(client -> connect(client, timeout));
@@ -79,7 +79,7 @@ public final class TermClaimer implements AutoCloseable {
                 .exceptionally(failure -> false)
             : completedStage(true);
     CompletionStage<Verdict> probed = ask(null, claimant, probeFirst);
-    var unused =
+    var _ =
         fit.thenCombine(probed, (carries, probe) -> carries && probe != Verdict.UNKNOWN)
             .thenCompose(may -> may ? ask(term, claimant, false) : completedStage(Verdict.UNKNOWN))
             .thenAccept(verdict -> {
@@ -98,7 +98,7 @@ public final class TermClaimer implements AutoCloseable {
    * @param answer called once, on another thread; {@code WON} if there is no term
    */
   void ask(Term won, String claimant, Consumer<Verdict> answer) {
-    var unused =
+    var _ =
         ask(won, claimant, true)
             .thenApply(verdict -> {
               answer.accept(verdict);
@@ -111,7 +111,7 @@ public final class TermClaimer implements AutoCloseable {
    * @param answer called once, on another thread; empty if no majority answered
    */
   void readHolder(MachineId machine, Consumer<Optional<TermHolder>> answer) {
-    var unused =
+    var _ =
         arbiter
             .thenCompose(service -> service.winners(machine.name(), machine.name() + "!", timeout))
             .thenApply(found -> found.map(TermClaimer::holderOf))
@@ -122,7 +122,7 @@ public final class TermClaimer implements AutoCloseable {
   /** Lets the arbiter replace a silent leader now, because a claim may follow. Does not block. */
   void expectClaim() {
     if (expecting.compareAndSet(false, true)) {
-      var unused = ask(null, "", true).thenRun(() -> expecting.set(false));
+      var _ = ask(null, "", true).thenRun(() -> expecting.set(false));
     }
   }
 
@@ -192,6 +192,6 @@ public final class TermClaimer implements AutoCloseable {
   /** Returns at once, although connections may take seconds to close. */
   @Override
   public void close() {
-    var unused = arbiter.thenAcceptAsync(TestAndSet::close, TermClaimer::start);
+    var _ = arbiter.thenAcceptAsync(TestAndSet::close, TermClaimer::start);
   }
 }

@@ -17,6 +17,7 @@ import vmft.log.LogPosition;
 import vmft.log.MachineIdentity;
 import vmft.protocol.Action;
 import vmft.protocol.FollowerProtocol;
+import vmft.protocol.GuestMotion;
 import vmft.protocol.LiveProtocol;
 import vmft.protocol.ProtocolSettings;
 import vmft.protocol.ReplicaProtocol;
@@ -115,7 +116,7 @@ final class Member {
   }
 
   Roster roster() {
-    return live != null ? live.roster() : follower.roster();
+    return live != null ? live.figures().roster() : follower.roster();
   }
 
   String history() {
@@ -139,7 +140,7 @@ final class Member {
       obey((Command) event);
     }
     List<Action> visible = new ArrayList<>();
-    var unused = carryOut(visible);
+    var _ = carryOut(visible);
     do {
       turn();
     } while (carryOut(visible));
@@ -169,7 +170,7 @@ final class Member {
   private void turn() {
     if (live != null) {
       live.onTick(0);
-      live.afterRun(0, count, false);
+      live.afterRun(0, count, GuestMotion.STANDS);
       return;
     }
     for (LogEntry entry : unreplayed) {
