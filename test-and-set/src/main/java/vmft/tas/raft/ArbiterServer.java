@@ -416,7 +416,7 @@ public final class ArbiterServer implements AutoCloseable {
     try {
       for (RaftGroupId group : server.getGroupIds()) {
         if (server.getDivision(group).getInfo().isLeader()) {
-          var unused =
+          var _ =
               server.transferLeadershipAsync(
                   new TransferLeadershipRequest(
                       ClientId.randomId(),

@@ -17,7 +17,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
-import vmft.core.Daemon;
 import vmft.tas.Reached;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Command.MalformedCommandException;
@@ -41,11 +40,8 @@ final class Callbacks implements AutoCloseable {
    */
   static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** A clone that runs asks several times within this time. */
+  /** The silence after which a clone counts as gone. One that runs asks several times within it. */
   private static final Duration CLONE_GONE = Duration.ofSeconds(10);
-
-  /** A thread mostly waits for a dead host. Each connection queues a limited number of requests. */
-  private static final int THREADS = 8;
 
   private static final UUID COMPUTER = thisComputer();
 
@@ -53,8 +49,9 @@ final class Callbacks implements AutoCloseable {
   private final Member self;
   private final TlsSettings tls;
   private final Consumer<String> notes;
-  private final ExecutorService threads =
-      Executors.newFixedThreadPool(THREADS, Daemon.threads("test-and-set-callback"));
+
+  /** A task mostly waits for a dead host. Each connection queues a limited number of requests. */
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
   private volatile long cloneAskedAt = System.nanoTime() - CLONE_GONE.toNanos();
 

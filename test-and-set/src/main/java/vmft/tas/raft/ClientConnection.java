@@ -54,18 +54,18 @@ final class ClientConnection extends ByteToMessageDecoder {
     }
     greeted = true;
     onGreeting.run();
-    var unused = context.writeAndFlush(Unpooled.copyInt(Frame.HELLO));
+    var _ = context.writeAndFlush(Unpooled.copyInt(Frame.HELLO));
   }
 
   private void serve(ChannelHandlerContext context, Frame request) throws ProtocolException {
     if (++unanswered > MAX_UNANSWERED) {
       throw new ProtocolException("too many requests");
     }
-    var unused =
+    var _ =
         requests
             .apply(request)
             .whenComplete((answer, failure) -> {
-              var unusedWrite =
+              var _ =
                   failure != null
                       ? context.close()
                       : context
@@ -76,6 +76,6 @@ final class ClientConnection extends ByteToMessageDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
-    var unused = context.close();
+    var _ = context.close();
   }
 }

@@ -93,7 +93,7 @@ public final class HostArbiter implements AutoCloseable {
           ArbiterServer.join(
               cluster, tls, id, directory, silence, () -> admitted, notes, this::onChange);
       server.examineWith(question -> examiner.apply(question));
-      var unused = server.removed().thenAccept(removed::complete);
+      var _ = server.removed().thenAccept(removed::complete);
     }
   }
 

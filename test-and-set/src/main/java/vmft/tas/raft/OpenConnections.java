@@ -66,7 +66,7 @@ final class OpenConnections {
                     .setReplyId(other.toByteString())
                     .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(group)))
             .build();
-    var unused =
+    var _ =
         server
             .getServerRpc()
             .async()

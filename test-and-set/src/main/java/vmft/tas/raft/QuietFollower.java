@@ -134,7 +134,7 @@ final class QuietFollower implements AutoCloseable {
             resumeTimeout();
           }
         };
-    var unused = thread.schedule(guarded, delayMillis, TimeUnit.MILLISECONDS);
+    var _ = thread.schedule(guarded, delayMillis, TimeUnit.MILLISECONDS);
   }
 
   private void ask(Division own) {
@@ -150,7 +150,7 @@ final class QuietFollower implements AutoCloseable {
     List<String> candidates =
         members.without(present.get().id()).members().stream().map(Member::id).sorted().toList();
     int turn = candidates.indexOf(own.getId().toString());
-    var unused =
+    var _ =
         connectionTo(present.get(), own)
             .send(Frame.Kind.LEADS, own.getMemberId().getGroupId().getUuid(), new byte[0])
             .handle((answer, failure) -> failure == null && answer.code() == Frame.Status.DONE)

@@ -109,7 +109,7 @@ final class QuietLeader implements DivisionProperties {
 
   /** Ratis takes a transfer without a successor as the request to step down. */
   private void stepDown() throws IOException {
-    var unused =
+    var _ =
         own.getRaftServer()
             .transferLeadershipAsync(
                 new TransferLeadershipRequest(

@@ -177,7 +177,7 @@ public final class RaftTestAndSet implements TestAndSet {
   public CompletionStage<Optional<List<Winner>>> winners(
       String from, String end, Duration timeout) {
     Mirror empty = Mirror.empty(from, end);
-    var unused = empty.next().encode(); // checks the names
+    var _ = empty.next().encode(); // checks the names
     Question<List<Winner>> question = (member, group) -> read(member, group, empty);
     return send(empty.next(), question, Pace.PATIENT, timeout).minimalCompletionStage();
   }
@@ -239,7 +239,7 @@ public final class RaftTestAndSet implements TestAndSet {
   @Override
   public CompletionStage<Boolean> reachable(Duration timeout) {
     CompletableFuture<Boolean> reached = probe(Pace.TO_ALL, timeout);
-    var unused =
+    var _ =
         reached.thenAccept(yes -> {
           if (yes
               && replicas.group().cluster().isEmpty()
@@ -259,7 +259,7 @@ public final class RaftTestAndSet implements TestAndSet {
     CompletableFuture<Boolean> carried = new CompletableFuture<>();
     AtomicLong missing = new AtomicLong(Math.min(2, servers.group().majority()));
     for (Member member : servers.group().members()) {
-      var unused =
+      var _ =
           servers
               .probeLink(member)
               .thenAccept(answered -> {
@@ -273,7 +273,7 @@ public final class RaftTestAndSet implements TestAndSet {
 
   private void warmUp(int probes) {
     if (probes > 0) {
-      var unused =
+      var _ =
           probe(Pace.URGENT, Duration.ofSeconds(1))
               .thenAccept(answered -> {
                 if (answered) {
@@ -335,7 +335,7 @@ public final class RaftTestAndSet implements TestAndSet {
     Map<Member, CompletableFuture<Reached>> answers = new HashMap<>();
     for (Member other : servers.group().without(id).members()) {
       answers.put(other, servers.callBack(other, self.get()));
-      var unused = answers.get(other).thenAccept(first -> limitWait(enough, first));
+      var _ = answers.get(other).thenAccept(first -> limitWait(enough, first));
     }
     CompletableFuture<?> all =
         CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new));
@@ -352,7 +352,7 @@ public final class RaftTestAndSet implements TestAndSet {
   private static void limitWait(CompletableFuture<Void> enough, Reached answer) {
     if (answer != Reached.SILENT) {
       long millis = answer == Reached.HERE ? OBJECTION_MILLIS : REQUEST_TIMEOUT.toMillis();
-      var unused = enough.completeOnTimeout(null, millis, TimeUnit.MILLISECONDS);
+      var _ = enough.completeOnTimeout(null, millis, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -393,7 +393,7 @@ public final class RaftTestAndSet implements TestAndSet {
     }
     Request<T> request = new Request<>(question, pace);
     pending.add(request);
-    var unused =
+    var _ =
         request.reply.whenComplete((reply, failure) -> {
           pending.remove(request);
           if (reply.isEmpty()) {

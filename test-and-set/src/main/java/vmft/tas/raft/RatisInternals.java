@@ -81,7 +81,7 @@ final class RatisInternals {
         if (own.getInfo().isAlive()
             && own.getInfo().isFollower()
             && own.getInfo().getCurrentTerm() == term) {
-          var unused = use(() -> stand.invoke(own, false));
+          var _ = use(() -> stand.invoke(own, false));
         }
       }
     }

@@ -100,7 +100,7 @@ final class Requests implements AutoCloseable {
   private Optional<QuietLeader> quietLeader(Division own) {
     Runnable writeEntry =
         () -> {
-          var unused = log(own, probe);
+          var _ = log(own, probe);
         };
     return elections.map(it -> QuietLeader.of(own, it, writeEntry));
   }

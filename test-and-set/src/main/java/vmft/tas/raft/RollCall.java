@@ -178,15 +178,15 @@ final class RollCall implements AutoCloseable {
         send(followers, own.getMemberId().getGroupId().getUuid(), call.encode());
     CompletableFuture<Boolean> majority = atLeast((followers.size() + 1) / 2, answers);
     CompletableFuture<Boolean> all = atLeast(followers.size(), answers);
-    var unusedReport =
+    var _ =
         all.thenAccept(confirmed ->
             timeouts.ifPresent(it ->
                 it.onRollCall(
                     term, members.getLogEntryIndex(), confirmed && quiet.containsAll(followers))));
     for (Waiter waiter : waiters) {
-      var unused = (waiter.repeated.isPresent() ? all : majority).thenAccept(waiter.done::complete);
+      var _ = (waiter.repeated.isPresent() ? all : majority).thenAccept(waiter.done::complete);
     }
-    var unused = majority.join();
+    var _ = majority.join();
     return true;
   }
 
@@ -244,7 +244,7 @@ final class RollCall implements AutoCloseable {
     AtomicInteger untilTrue = new AtomicInteger(needed);
     AtomicInteger untilFalse = new AtomicInteger(answers.size() - needed + 1);
     for (CompletableFuture<Boolean> answer : answers) {
-      var unused =
+      var _ =
           answer.thenAccept(yes -> {
             if ((yes ? untilTrue : untilFalse).decrementAndGet() == 0) {
               result.complete(yes);

@@ -108,7 +108,7 @@ final class ServerConnection implements AutoCloseable {
     long began = System.nanoTime() + held.toNanos();
     CompletableFuture<Frame> answer = new CompletableFuture<>();
     pending.put(id, answer);
-    var unused =
+    var _ =
         answer
             .orTimeout(timeout.plus(held).toNanos(), TimeUnit.NANOSECONDS)
             .whenComplete((frame, failure) -> {

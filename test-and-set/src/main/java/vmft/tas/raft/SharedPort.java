@@ -103,17 +103,17 @@ final class SharedPort implements ServerInterceptor, AutoCloseable {
       }
       connection.config().setAllocator(UnpooledByteBufAllocator.DEFAULT); // a pool takes megabytes
       connection.pipeline().addLast(new FirstBytes(listener));
-      var unused = workers.next().register(connection);
+      var _ = workers.next().register(connection);
       Runnable close =
           () -> {
-            var unusedClose = connection.close();
+            var _ = connection.close();
           };
       if (client == null) { // it has already disconnected
         close.run();
         return;
       }
       newcomers.add(client, close);
-      unused = connection.closeFuture().addListener(closed -> newcomers.forget(client, close));
+      var _ = connection.closeFuture().addListener(closed -> newcomers.forget(client, close));
     }
   }
 
@@ -189,7 +189,7 @@ final class SharedPort implements ServerInterceptor, AutoCloseable {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
-      var unused = context.close();
+      var _ = context.close();
     }
   }
 

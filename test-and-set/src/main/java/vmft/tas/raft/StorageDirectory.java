@@ -145,7 +145,7 @@ final class StorageDirectory implements AutoCloseable {
     }
     try {
       if (newest.isPresent()) {
-        var unused = TermTable.decode(ByteBuffer.wrap(Files.readAllBytes(newest.get())));
+        var _ = TermTable.decode(ByteBuffer.wrap(Files.readAllBytes(newest.get())));
       }
       return true;
     } catch (Command.MalformedCommandException e) {

@@ -44,7 +44,7 @@ final class Sweeper {
       }
       if (machine.needsSnapshot()) {
         long timeout = Membership.ANSWER_TIMEOUT.toMillis();
-        var unused =
+        var _ =
             server.snapshotManagement(
                 SnapshotManagementRequest.newCreate(
                     clientId, server.getId(), group, CallId.getAndIncrement(), timeout, 1));

@@ -27,6 +27,7 @@ import vmft.core.Checksum;
 import vmft.core.DurableFile;
 import vmft.core.MachineId;
 import vmft.core.Term;
+import vmft.log.Invariants;
 import vmft.tas.Condition;
 import vmft.tas.TestAndSet.Claim;
 import vmft.tas.TestAndSet.Verdict;
@@ -114,7 +115,17 @@ public final class TermTable {
       return Verdict.LOST;
     }
     touch(term.machine().name());
+    checkInvariants();
     return Verdict.WON;
+  }
+
+  private void checkInvariants() {
+    Invariants.checkAtMost(winners.size(), MAX_MACHINES, "the table has its limit");
+    Invariants.check(
+        stamps.size() == winners.size(),
+        "each winner has a stamp: stamps=%s winners=%s",
+        stamps.size(),
+        winners.size());
   }
 
   synchronized boolean hasWon(Claim claim) {
@@ -220,6 +231,10 @@ public final class TermTable {
         return Verdict.UNKNOWN;
       }
       entry.claims().forEach(it -> claim(it.term(), it.claimant()));
+      Invariants.check(
+          entry.claims().stream().allMatch(this::isDecided),
+          "all of an entry or nothing: entry=%s",
+          entry);
     }
     entry.claims().forEach(onWon);
     return Verdict.WON;
@@ -287,6 +302,7 @@ public final class TermTable {
         id = ThreadLocalRandom.current().nextLong();
       }
     }
+    checkInvariants();
   }
 
   private Set<String> namedTexts() {

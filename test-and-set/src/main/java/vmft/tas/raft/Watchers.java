@@ -33,7 +33,7 @@ final class Watchers {
   void onNewClaim(String machine) {
     for (Watcher it : waiting) {
       if (it.range.from().compareTo(machine) <= 0 && machine.compareTo(it.range.end()) < 0) {
-        var unused = it.changed.completeOnTimeout(true, TAKEOVER_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = it.changed.completeOnTimeout(true, TAKEOVER_MILLIS, TimeUnit.MILLISECONDS);
       }
     }
   }

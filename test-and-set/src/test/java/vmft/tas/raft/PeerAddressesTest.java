@@ -22,13 +22,13 @@ class PeerAddressesTest {
     open.add(peer.getAddress());
     return () -> {
       open.remove(peer.getAddress());
-      var unused = proxies.getProxy(peer.getId());
+      var _ = proxies.getProxy(peer.getId());
     };
   }
 
   @Test
   void memberThatMovesLeavesNoChannelToItsOldAddress() throws IOException {
-    var unused = proxies.computeIfAbsent(OLD).get();
+    var _ = proxies.computeIfAbsent(OLD).get();
 
     PeerAddresses.follow(new RatisInternals().proxies.orElseThrow(), proxies, NEW);
 
