@@ -4,10 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import vmft.core.Subprocess;
+import vmft.core.Subprocess.Outcome;
 
 /** Runs other programs to their end. */
 public final class Programs {
@@ -27,20 +28,6 @@ public final class Programs {
           "debugfs",
           "e2fsprogs");
 
-  /** A program's exit code, and what it has printed on stdout and stderr. */
-  public record Outcome(int exitCode, String text) {
-    public String lastLine() {
-      return text.substring(text.lastIndexOf('\n') + 1);
-    }
-
-    private String ofSuccess() throws IOException {
-      if (exitCode != 0) {
-        throw new IOException(lastLine());
-      }
-      return text;
-    }
-  }
-
   private Programs() {}
 
   /** Runs a program that may fail. Its messages are in English. */
@@ -49,26 +36,16 @@ public final class Programs {
     String path = System.getenv().getOrDefault("PATH", "/usr/bin:/bin") + ":/usr/sbin:/sbin";
     List<String> env = List.of("env", "PATH=" + path, "LC_ALL=C");
     Outcome outcome = attempt(new ProcessBuilder(concat(env, command)));
-    if (outcome.exitCode == NOT_FOUND && PACKAGES.containsKey(command[0])) {
+    if (outcome.exitCode() == NOT_FOUND && PACKAGES.containsKey(command[0])) {
       throw new IOException(
           command[0] + " is not installed; install the package " + PACKAGES.get(command[0]));
     }
     return outcome;
   }
 
-  private static Outcome attempt(ProcessBuilder program) throws IOException, InterruptedException {
-    return attempt(program, new byte[0]);
-  }
-
-  /** Runs a program that may fail, with input that fits into a pipe. */
-  public static Outcome attempt(ProcessBuilder program, byte[] input)
-      throws IOException, InterruptedException {
-    Process process = program.redirectErrorStream(true).start();
-    try (OutputStream stdin = process.getOutputStream()) {
-      stdin.write(input);
-    }
-    String text = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
-    return new Outcome(process.waitFor(), text);
+  /** Runs a program with its own environment or folder, which may fail. */
+  public static Outcome attempt(ProcessBuilder program) throws IOException, InterruptedException {
+    return new Subprocess(program.redirectErrorStream(true)).run();
   }
 
   /** Returns what a program has printed, or throws its last line if it fails. */

@@ -12,6 +12,7 @@ import vmft.cluster.HostGroup;
 import vmft.cluster.Programs;
 import vmft.cluster.VmftProcess;
 import vmft.core.FreePorts;
+import vmft.core.Subprocess;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostRecord;
 import vmft.host.records.MachineRecord;
@@ -51,7 +52,7 @@ class ClonedHostTest {
         assertThat(hosts.type("b", "status")).contains(TWICE).doesNotContain("host remove");
         for (List<String> command :
             List.of(List.of("stop", "kv"), List.of("host", "remove", "b"))) {
-          Programs.Outcome typed = Programs.attempt(hosts.command(CLONE, command), new byte[0]);
+          Subprocess.Outcome typed = Programs.attempt(hosts.command(CLONE, command));
           assertThat(typed.exitCode()).as(typed.text()).isEqualTo(2);
           assertThat(typed.text()).contains(TWICE);
         }

@@ -19,6 +19,7 @@ import vmft.cluster.Await;
 import vmft.cluster.FilesOfHost;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Programs;
+import vmft.core.Subprocess;
 import vmft.host.commands.Checkup;
 import vmft.host.records.Blueprint;
 import vmft.host.records.MachineRecord;
@@ -156,12 +157,12 @@ class DamagedVolumeTest {
       flipBit(host.volume(machine), 60 * MIB + both.indexOf(host));
     }
 
-    Programs.Outcome verified = attempt("disk", "verify", "bank");
+    Subprocess.Outcome verified = attempt("disk", "verify", "bank");
     assertThat(verified.exitCode()).as(verified.text()).isOne();
     assertThat(verified.text()).contains("has 1 DAMAGED block");
     assertThat(hosts.type("c", "status")).contains("NOT PROTECTED", "has a damaged block");
     Path lastBackup = folder.resolve("older.img");
-    Programs.Outcome copied = attempt("disk", "copy", "bank", lastBackup.toString());
+    Subprocess.Outcome copied = attempt("disk", "copy", "bank", lastBackup.toString());
     assertThat(copied.exitCode()).isOne();
     assertThat(copied.text()).contains("disk verify bank");
     assertThat(Arrays.equals(Files.readAllBytes(lastBackup), content)).isTrue();
@@ -172,7 +173,7 @@ class DamagedVolumeTest {
     await(() -> hosts.type("c", "status"), "know of no damaged block now");
   }
 
-  private Programs.Outcome attempt(String... arguments) throws Exception {
-    return Programs.attempt(hosts.command("c", List.of(arguments)), new byte[0]);
+  private Subprocess.Outcome attempt(String... arguments) throws Exception {
+    return Programs.attempt(hosts.command("c", List.of(arguments)));
   }
 }

@@ -48,7 +48,7 @@ public final class KeptGuest {
 
   private static void keep(Path file, Path name) throws IOException {
     if (Files.size(file) <= MAX_COPY_BYTES) {
-      var unused = DurableFile.replace(name, copy -> Files.copy(file, copy), DurableFile.PRIVATE);
+      var _ = DurableFile.replace(name, copy -> Files.copy(file, copy), DurableFile.PRIVATE);
     } else if (!Files.exists(name) || !Files.isSameFile(file, name)) {
       Files.deleteIfExists(name);
       DurableFile.syncName(Files.createLink(name, file));

@@ -89,7 +89,7 @@ public final class RunLoop {
     StopReason reason = runner.apply(limit);
     events.settle(machine, outputs);
     if (reason == StopReason.DEAD && events.revives()) {
-      var unused = applyEvents(now); // callers would take a dead machine for the end of the log
+      var _ = applyEvents(now); // callers would take a dead machine for the end of the log
       return Turn.RAN;
     }
     return switch (reason) {

@@ -15,7 +15,7 @@ import vmft.store.Catalog.CheckpointName;
 public final class CheckpointReader implements AutoCloseable {
   private static final int PASSED_BYTES = 8 << 20;
 
-  /** A smaller file is read in less time than a thread saves. */
+  /** The smallest file for which reading ahead pays. */
   private static final int READ_AHEAD_FROM = 512 << 10;
 
   private final StoreFiles files;

@@ -85,7 +85,7 @@ final class PartsAhead implements AutoCloseable {
   public void close() {
     for (Future<PreparedPart> part : ahead) {
       try {
-        var unused = await(part);
+        var _ = await(part);
       } catch (IOException | MalformedDataException | StoreException e) {
         // it lies behind the end, or behind a failure
       }

@@ -110,7 +110,7 @@ public record Recovery(Store store, Checkpoint at, ConsoleTail console, boolean 
 
   private static boolean isIntact(StoreFiles files, CheckpointName name) {
     try (CheckpointReader checkpoint = new CheckpointReader(files, name)) {
-      var unused = checkpoint.verify();
+      var _ = checkpoint.verify();
       return true;
     } catch (StoreException e) {
       return false;
@@ -169,7 +169,7 @@ public record Recovery(Store store, Checkpoint at, ConsoleTail console, boolean 
       machine.apply(checkpoint);
       store.checkpoint(Store.Purpose.RECOVERY, machine, at, console, store.end(), true);
     }
-    var unused = store.cut(at.count(), at.guestTicks(), true);
+    var _ = store.cut(at.count(), at.guestTicks(), true);
     return new Recovery(store, at, console, replay.endsWithPowerOff(), entries);
   }
 }

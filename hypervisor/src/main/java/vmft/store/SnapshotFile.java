@@ -110,7 +110,7 @@ public final class SnapshotFile {
   public static boolean isIntact(InputStream file) throws IOException {
     DataInputStream in = new DataInputStream(file);
     try {
-      var unused = SnapshotHeader.read(in);
+      var _ = SnapshotHeader.read(in);
       while (!SnapshotReader.isIntactEnd(TraceCheckpoints.readPart(in))) {}
       return in.read() < 0;
     } catch (EOFException | MalformedDataException e) {

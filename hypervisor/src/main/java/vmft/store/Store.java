@@ -117,7 +117,7 @@ public final class Store {
   public static Store create(Parts parts, ReplayableMachine machine, Checkpoint at) {
     Store store = create(parts);
     store.checkpoint(Purpose.ORIGIN, machine, at, ConsoleTail.EMPTY, 0, true);
-    var unused = store.cut(at.count(), at.guestTicks(), true);
+    var _ = store.cut(at.count(), at.guestTicks(), true);
     return store;
   }
 

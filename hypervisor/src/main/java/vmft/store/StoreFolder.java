@@ -43,7 +43,7 @@ public record StoreFolder(Path path) implements StoreFiles {
   }
 
   private static void run(String what, Change change) {
-    var unused =
+    var _ =
         get(
             what,
             () -> {

@@ -72,7 +72,7 @@ record BackupsBenchmark(Lineup lineup, Path guest) {
     Sheet sheet = bench.sheet("Backups: a ping of a protected guest", "what a second backup costs");
     sheet.note("all hosts use TLS and share this machine; CPU time is that of all replicas");
     bench.progress("backups: warming up");
-    var unused = cpuMicrosPerPing(machines, bench.quick() ? 1 : WARM_UP_TURNS);
+    var _ = cpuMicrosPerPing(machines, bench.quick() ? 1 : WARM_UP_TURNS);
     for (int run = 1; run <= bench.repetitions(); run++) {
       bench.progress("backups: %d of %d".formatted(run, bench.repetitions()));
       machines.forEach(it -> it.pinger.reset());

@@ -136,7 +136,7 @@ record CostBenchmark(Lineup lineup, String contender, Optional<Architecture> arc
             .directory(home.toFile())
             .redirectErrorStream(true)
             .redirectOutput(home.resolve("up.log").toFile());
-    var unused = start(command, port);
+    var _ = start(command, port);
     Start second = start(command, port);
     add("a folder, second time: first answer", "s", second.answer);
     add("a folder, second time: PROTECTED", "s", second.protection);
@@ -188,7 +188,7 @@ record CostBenchmark(Lineup lineup, String contender, Optional<Architecture> arc
     } finally {
       List<ProcessHandle> parts = up.descendants().toList();
       up.toHandle().destroy();
-      var unused = up.waitFor(HostGroup.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      var _ = up.waitFor(HostGroup.PATIENCE.toSeconds(), TimeUnit.SECONDS);
       up.destroyForcibly();
       parts.forEach(ProcessHandle::destroyForcibly);
     }

@@ -90,8 +90,8 @@ final class DurableBenchmark {
         hosts.awaitStatus(it -> it.holder().isPresent()).holder().orElseThrow().process();
     InetSocketAddress redis = published.toSocketAddress();
     RedisClient.awaitServer(redis, PATIENCE);
-    var unused = set(redis, CONNECTIONS, load, new CheckpointPauses()); // warms the JVMs up
-    unused = set(redis, 1, load.multipliedBy(2), new CheckpointPauses());
+    var _ = set(redis, CONNECTIONS, load, new CheckpointPauses()); // warms the JVMs up
+    var _ = set(redis, 1, load.multipliedBy(2), new CheckpointPauses());
     CheckpointPauses pauses = new CheckpointPauses();
     Histogram latency =
         set(redis, 1, load.multipliedBy(way == Way.DURABLE ? LATENCY_LOADS : 2), pauses);

@@ -86,7 +86,7 @@ final class Session extends ChildProcess {
 
   /** Waits until the process has succeeded, and returns all its lines. */
   Transcript finish() throws InterruptedException {
-    var unused = awaitOutput(Optional::empty, TIMEOUT);
+    var _ = awaitOutput(Optional::empty, TIMEOUT);
     if (awaitExit(EXIT_TIMEOUT).orElse(-1) != 0) {
       throw failure("failed");
     }

@@ -95,7 +95,7 @@ record TakeoverBenchmark(Lineup lineup, Path guest, List<String> parts) {
   private static void askThroughBackupsHost(Checkup machine)
       throws IOException, InterruptedException {
     HostAndPort port = new HostAndPort(machine.machine().backup().orElseThrow().host(), KV_PORT);
-    var unused = KvClient.addOne(port, RETRY_DATAGRAM_AFTER, micros());
+    var _ = KvClient.addOne(port, RETRY_DATAGRAM_AFTER, micros());
   }
 
   private void measure(String contender, HostGroup hosts, Client client)

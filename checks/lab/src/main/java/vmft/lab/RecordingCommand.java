@@ -73,7 +73,7 @@ abstract class RecordingCommand extends Subcommand {
     try (TraceFolder traces = TraceFolder.of(folder)) {
       Path trace = traces.file("recording");
       AtomicBoolean recorded = new AtomicBoolean();
-      var unused =
+      var _ =
           report(
               progress,
               () ->

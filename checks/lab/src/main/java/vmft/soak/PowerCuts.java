@@ -153,7 +153,7 @@ final class PowerCuts {
         ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
     Await.until(
         () -> {
-          var unused = computer.getCpuLoad(); // the next call tells the load since this one
+          var _ = computer.getCpuLoad(); // the next call tells the load since this one
           TimeUnit.SECONDS.sleep(2);
           return computer.getCpuLoad() < QUIET_LOAD;
         },

@@ -15,6 +15,7 @@ import vmft.cli.Ranges;
 import vmft.cluster.FilesOfHost;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Programs;
+import vmft.core.Subprocess;
 import vmft.demo.scenario.FaultLoop;
 import vmft.demo.scenario.Faults;
 import vmft.demo.scenario.Preset;
@@ -142,8 +143,8 @@ public final class SoakDamageCommand extends Preset implements FaultLoop.Clients
   @Override
   public void audit(Proof proof) throws IOException, InterruptedException {
     hosts.awaitProtection();
-    Programs.Outcome scrub =
-        Programs.attempt(hosts.command("c", List.of("disk", "verify", Database.NAME)), new byte[0]);
+    Subprocess.Outcome scrub =
+        Programs.attempt(hosts.command("c", List.of("disk", "verify", Database.NAME)));
     screen.line(scrub.text());
     proof.check(
         scrub.exitCode() == 0, "a scrub leaves no damage", repairs() + " blocks were repaired");

@@ -16,6 +16,7 @@ import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
 import vmft.core.Failure;
+import vmft.core.Subprocess;
 import vmft.core.VmftException;
 import vmft.demo.scenario.FaultLoop;
 import vmft.demo.scenario.Faults;
@@ -186,7 +187,7 @@ public final class SoakExamplesCommand extends Preset {
   private String ask(String name, String note, String expected) throws InterruptedException {
     return Await.success(
         () -> {
-          Programs.Outcome answer =
+          Subprocess.Outcome answer =
               Programs.attempt("timeout", "4m", "bash", client.toString(), name, "b", note);
           if (answer.exitCode() != 0 || !answer.text().contains(expected)) {
             TimeUnit.SECONDS.sleep(1); // each attempt takes a core from the guests

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.JavaCommand;
 import vmft.cluster.Programs;
+import vmft.core.Subprocess;
 
 /** The quick part of {@code vmft soak connections}. */
 @Tag("end-to-end")
@@ -24,14 +25,14 @@ class SoakConnectionsCommandTest {
   @Test
   @Timeout(value = 20, unit = TimeUnit.MINUTES)
   void machinesBehaveLikeAPlainSocketOnEachWayIn() throws Exception {
-    Programs.Outcome lab = Programs.attempt(HOME + "/tools/lab", "up", "--fast", "true");
+    Subprocess.Outcome lab = Programs.attempt(HOME + "/tools/lab", "up", "--fast", "true");
     assumeTrue(lab.exitCode() == 0, lab.text());
 
     List<String> line = new ArrayList<>(List.of("VMFT_HOME=" + HOME, "timeout", "15m"));
     line.addAll(
         JavaCommand.of(
             List.of(), List.of("soak", "connections", "--quick", "--seed=7", "--dir=" + folder)));
-    Programs.Outcome suite = Programs.attempt(line.toArray(String[]::new));
+    Subprocess.Outcome suite = Programs.attempt(line.toArray(String[]::new));
 
     assertThat(suite.exitCode()).as(suite.text()).isZero();
     assertThat(suite.lastLine()).startsWith("PROVED: 3 machines");

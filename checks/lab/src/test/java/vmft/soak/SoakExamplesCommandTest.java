@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.cli.JavaCommand;
 import vmft.cluster.Programs;
+import vmft.core.Subprocess;
 
 /** The cheapest application of {@code vmft soak examples}. */
 @Tag("end-to-end")
@@ -24,7 +25,7 @@ class SoakExamplesCommandTest {
   @Test
   @Timeout(value = 20, unit = TimeUnit.MINUTES)
   void installedMosquittoKeepsItsMessages() throws Exception {
-    Programs.Outcome lab =
+    Subprocess.Outcome lab =
         Programs.attempt(
             HOME + "/tools/lab",
             "up",
@@ -39,7 +40,7 @@ class SoakExamplesCommandTest {
     line.addAll(
         JavaCommand.of(
             List.of(), List.of("soak", "examples", "mosquitto", "--dir=" + folder + "/run")));
-    Programs.Outcome suite = Programs.attempt(line.toArray(String[]::new));
+    Subprocess.Outcome suite = Programs.attempt(line.toArray(String[]::new));
 
     assertThat(suite.exitCode()).as(suite.text()).isZero();
     assertThat(suite.lastLine()).startsWith("PROVED: the notes of mosquitto");

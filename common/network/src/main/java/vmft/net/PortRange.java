@@ -23,7 +23,7 @@ public record PortRange(Publication first, int count) {
   public static List<String> expand(String text) {
     Matcher parts = FORM.matcher(text);
     if (!parts.matches() || !text.contains("-")) {
-      var unused = Publication.parse(text);
+      var _ = Publication.parse(text);
       return List.of(text);
     }
     int count = count(parts, 2);

@@ -25,6 +25,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.core.DurableFile;
+import vmft.core.Subprocess;
 import vmft.tls.Hosts.Host;
 
 /**
@@ -243,12 +244,11 @@ public final class CertificateAuthority {
     command.addAll(List.of("-storetype", "PKCS12", "-storepass", new String(PASSWORD)));
     command.addAll(List.of("-keystore", store.toString()));
     command.addAll(List.of(options));
-    Process keytool = new ProcessBuilder(command).redirectErrorStream(true).start();
-    keytool.getOutputStream().close();
-    String said = new String(keytool.getInputStream().readAllBytes(), UTF_8).strip();
     try {
-      if (keytool.waitFor() != 0) {
-        String cause = said.replaceFirst("(?s).*keytool error: ([\\w.]+Exception: )?", "");
+      Subprocess.Outcome keytool = new Subprocess(command).run();
+      if (!keytool.succeeded()) {
+        String cause =
+            keytool.text().replaceFirst("(?s).*keytool error: ([\\w.]+Exception: )?", "");
         throw new IOException("no certificate for " + alias + ": " + cause);
       }
     } catch (InterruptedException e) {

@@ -75,7 +75,7 @@ final class DirectTls extends SslHandler {
       record.flip();
     }
     try {
-      var unused = ((DirectSocket) context.channel()).writeNow(record);
+      var _ = ((DirectSocket) context.channel()).writeNow(record);
     } catch (IOException e) {
       // Netty's thread meets the same error with the rest, and reports it.
     }
@@ -95,7 +95,7 @@ final class DirectTls extends SslHandler {
       if (record.hasRemaining()) {
         byte[] rest = new byte[record.remaining()];
         record.get(rest);
-        var unused = context.writeAndFlush(Unpooled.wrappedBuffer(rest));
+        var _ = context.writeAndFlush(Unpooled.wrappedBuffer(rest));
       }
       step.take();
     } finally {

@@ -74,7 +74,7 @@ public final class InvitationServer implements AutoCloseable {
     this.invitations = invitations;
     this.address = address;
     this.notes = notes;
-    var unused = timer.scheduleWithFixedDelay(this::check, 0, CHECK_SECONDS, TimeUnit.SECONDS);
+    var _ = timer.scheduleWithFixedDelay(this::check, 0, CHECK_SECONDS, TimeUnit.SECONDS);
   }
 
   private synchronized void check() {

@@ -61,7 +61,7 @@ public final class Newcomers {
     InetSocketAddress client = (InetSocketAddress) connection.remoteAddress();
     Runnable close =
         () -> {
-          var unused = connection.close();
+          var _ = connection.close();
         };
     if (client == null) { // it has already disconnected
       close.run();

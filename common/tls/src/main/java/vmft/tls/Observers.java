@@ -66,7 +66,7 @@ record Observers(X509TrustManager hosts) implements X509TrustManager {
                   .map(authority -> new TrustAnchor(authority, null))
                   .collect(Collectors.toSet()));
       parameters.setRevocationEnabled(false);
-      var unused =
+      var _ =
           CertPathValidator.getInstance("PKIX")
               .validate(
                   CertificateFactory.getInstance("X.509").generateCertPath(List.of(chain)),

@@ -50,7 +50,7 @@ final class TlsHandshakeHandler extends ChannelDuplexHandler {
   @Override
   public void close(ChannelHandlerContext context, ChannelPromise promise) {
     closedHere = true;
-    var unused = context.close(promise);
+    var _ = context.close(promise);
   }
 
   @Override
@@ -78,7 +78,7 @@ final class TlsHandshakeHandler extends ChannelDuplexHandler {
     }
     if (!authenticated && (closedHere || isServer && hasGivenUp(cause))) {
       // Clients on a busy host give up all the time, and they report it if it matters.
-      var unused = context.close();
+      var _ = context.close();
     } else {
       context.fireExceptionCaught(new IOException(explain(cause), failure));
     }

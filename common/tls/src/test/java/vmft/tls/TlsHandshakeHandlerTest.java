@@ -39,7 +39,7 @@ final class TlsHandshakeHandlerTest {
 
   @Test
   void clientThatGivesUpIsNoFault() {
-    var unused = client.channel.close();
+    var _ = client.channel.close();
     client.deliverTo(server);
     server.loseConnection();
     assertThat(server.faults).isEmpty();
@@ -55,7 +55,7 @@ final class TlsHandshakeHandlerTest {
 
   @Test
   void serverThatGivesUpIsNotSuspectedOfLackingCertificates() {
-    var unused = server.channel.close();
+    var _ = server.channel.close();
     server.deliverTo(client);
     client.loseConnection();
     assertThat(server.faults).isEmpty();

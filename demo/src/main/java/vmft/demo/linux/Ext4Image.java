@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import vmft.cluster.Programs;
 import vmft.core.Folders;
+import vmft.core.Subprocess;
 
 /**
  * A raw disk image with an ext4 file system, used through the tools of e2fsprogs. The file system
@@ -58,7 +59,7 @@ public record Ext4Image(Path file) {
 
   /** Recovers the file system as a boot after a crash does, then checks it. */
   Condition recover() throws IOException, InterruptedException {
-    Programs.Outcome recovery = Programs.attempt("e2fsck", "-p", fileSystem());
+    Subprocess.Outcome recovery = Programs.attempt("e2fsck", "-p", fileSystem());
     if (recovery.exitCode() > 1) { // 1 means that harmless leftovers of a crash were corrected.
       return new Condition(false, summary(recovery));
     }
@@ -69,7 +70,7 @@ public record Ext4Image(Path file) {
 
   /** Checks the file system without changing it. It is not clean unless it was unmounted. */
   Condition check() throws IOException, InterruptedException {
-    Programs.Outcome result = Programs.attempt("e2fsck", "-fn", fileSystem());
+    Subprocess.Outcome result = Programs.attempt("e2fsck", "-fn", fileSystem());
     boolean unmounted = !result.text().contains(NEEDS_RECOVERY);
     return new Condition(
         unmounted && result.exitCode() == 0,
@@ -87,7 +88,7 @@ public record Ext4Image(Path file) {
     }
   }
 
-  private String summary(Programs.Outcome result) {
+  private String summary(Subprocess.Outcome result) {
     String last = withoutPath(result.lastLine());
     return result.exitCode() == 0 ? last : last + ", exit code " + result.exitCode();
   }

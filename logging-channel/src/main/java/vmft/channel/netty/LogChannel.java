@@ -119,7 +119,7 @@ public final class LogChannel {
       new SecureRandom().nextBytes(key);
       heartbeatKey = key;
       bytesSent.addAndGet(key.length);
-      var unused = connection.write(Unpooled.wrappedBuffer(key));
+      var _ = connection.write(Unpooled.wrappedBuffer(key));
     }
   }
 
@@ -277,7 +277,7 @@ public final class LogChannel {
   }
 
   private void closeNow() {
-    var unused = connection.close();
+    var _ = connection.close();
   }
 
   private void execute(Runnable task) {

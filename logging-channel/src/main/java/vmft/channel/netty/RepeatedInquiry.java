@@ -179,7 +179,7 @@ public final class RepeatedInquiry implements LogChannel.Listener {
   }
 
   private static void after(Duration delay, Runnable task) {
-    var unused = TIMER.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
+    var _ = TIMER.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   @Override

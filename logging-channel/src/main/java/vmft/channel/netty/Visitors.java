@@ -123,7 +123,7 @@ final class Visitors implements AutoCloseable {
   public void close() {
     threads.shutdown();
     try {
-      var unused = threads.awaitTermination(LAST_ANSWERS_NANOS, TimeUnit.NANOSECONDS);
+      var _ = threads.awaitTermination(LAST_ANSWERS_NANOS, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

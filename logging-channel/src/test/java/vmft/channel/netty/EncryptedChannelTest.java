@@ -183,7 +183,7 @@ final class EncryptedChannelTest {
           CompletableFuture.runAsync(
               () -> {
                 try (Socket here = wire.accept()) {
-                  var unused =
+                  var _ =
                       CompletableFuture.runAsync(
                           () -> forward(there, here, new ByteArrayOutputStream()),
                           Daemon.executor("test"));

@@ -2,7 +2,6 @@ package vmft.cli;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.util.NavigableMap;
@@ -12,6 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.core.Failure;
+import vmft.core.Subprocess;
 import vmft.core.VmftException;
 import vmft.debug.Backtrace;
 import vmft.debug.Debugger;
@@ -143,14 +143,10 @@ final class BisectCommand extends Subcommand {
             .redirectOutput(Redirect.DISCARD)
             .redirectError(Redirect.INHERIT);
     command.environment().put("VMFT_GDB", "127.0.0.1:" + port);
-    Process process = command.start();
-    try (OutputStream input = process.getOutputStream()) {
-      for (ByteArrayOutputStream text : console.headMap(count, true).values()) {
-        text.writeTo(input);
-      }
-    } catch (IOException e) {
-      // The test does not read all of it.
+    ByteArrayOutputStream input = new ByteArrayOutputStream();
+    for (ByteArrayOutputStream text : console.headMap(count, true).values()) {
+      text.writeTo(input);
     }
-    return process.waitFor();
+    return new Subprocess(command).reading(input.toByteArray()).run().exitCode();
   }
 }

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import vmft.core.DurableFile;
 import vmft.core.Program;
+import vmft.core.Subprocess;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.host.files.FolderLock;
@@ -204,12 +205,12 @@ interface HostStart {
     }
 
     private static String run(String... command) throws IOException, InterruptedException {
-      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      String said = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
-      if (process.waitFor() != 0) {
-        throw new IOException("'%s' has failed: %s".formatted(String.join(" ", command), said));
+      Subprocess.Outcome outcome = new Subprocess(List.of(command)).run();
+      if (!outcome.succeeded()) {
+        throw new IOException(
+            "'%s' has failed: %s".formatted(String.join(" ", command), outcome.text()));
       }
-      return said;
+      return outcome.text();
     }
   }
 }

@@ -137,7 +137,7 @@ abstract class LifecycleCommand extends Subcommand {
         notes.accept("%s is saved with its memory, so it continues first.".formatted(machine));
         new Operator(registry, machine, notes)
             .change(seen -> Change.start(seen.machine(), seen.holder().isPresent()));
-        var unused = new Outcome(registry, machine, notes).protection();
+        var _ = new Outcome(registry, machine, notes).protection();
       }
       ServiceOperator services = new ServiceOperator(registry, machine, notes);
       boolean hasServices = now.has(Blueprint::hasServices);
@@ -199,7 +199,7 @@ abstract class LifecycleCommand extends Subcommand {
         LocalHostsCommand.awaitEnd(machine, machine.owner());
         return line;
       } else if (machine.state().equals(Optional.of(State.STARTED))) {
-        var unused = LocalHostOptions.inspect(machine); // all its processes were killed
+        var _ = LocalHostOptions.inspect(machine); // all its processes were killed
       }
       return machine.keepsHosts()
           ? Program.named("%s is stopped. To start it again: ./vmft start %1$s")

@@ -108,7 +108,7 @@ final class LocalHostOptions {
         options.hosts(machine, lock, machine.logs(), options.replicas(machine))) {
       hosts.start(machine.state().orElseThrow(), Optional.empty());
       MachineRecord record = hosts.read();
-      var unused = hosts.closeIfIdle();
+      var _ = hosts.closeIfIdle();
       return record;
     }
   }

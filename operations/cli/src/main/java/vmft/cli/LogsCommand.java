@@ -178,7 +178,7 @@ final class LogsCommand extends Subcommand {
       printer.endPast();
     }
     if (follow) {
-      var unused = watch(replicas, screen(printer, true), end);
+      var _ = watch(replicas, screen(printer, true), end);
     }
   }
 

@@ -207,7 +207,7 @@ public final class MachineOptions {
     if (wanted == Architecture.RISCV64) {
       throw VmftException.badInput("a disk as the guest needs amd64; leave --arch out");
     }
-    var unused = loaderOptions.settings();
+    var _ = loaderOptions.settings();
   }
 
   /** The typed disk has been inspected. The loader is the guest from now on. */
@@ -506,7 +506,7 @@ public final class MachineOptions {
   Architecture architecture() {
     if (!hasGuest()) {
       if (wanted != null && guest != null && unbuilt.isEmpty()) {
-        var unused =
+        var _ =
             Guests.existing(guest, wanted); // the name of a machine would leave --arch unchecked
       }
       return Objects.requireNonNullElse(wanted, Architecture.RISCV64);

@@ -156,7 +156,7 @@ final class RestartCommand extends Subcommand {
           "%s has no service '%s'; choose one of %s", name, service, String.join(", ", names));
     }
     List<String> request = service == null ? List.of("restart") : List.of("restart", service);
-    var unused =
+    var _ =
         new ServiceAccess(machine.id(), null, true, machines)
             .with((route, none) -> {
               try {

@@ -244,7 +244,7 @@ final class RunCommand extends Subcommand implements ReplicaSetup.Steps {
   private static FolderLock takeFromHosts(LocalMachine machine)
       throws IOException, InterruptedException {
     if (machine.state().equals(Optional.of(LocalMachine.State.STARTED))) {
-      var unused = LocalHostOptions.inspect(machine);
+      var _ = LocalHostOptions.inspect(machine);
     }
     FolderLock lock = machine.lock().orElseThrow(machine::isRunning);
     if (machine.state().filter(it -> it != LocalMachine.State.OFF).isPresent()) {

@@ -118,7 +118,7 @@ record UpArguments(
           Program.named(
               " is for the replica of this command, so it cannot be combined with --detach; see ./vmft host --help"));
     }
-    var unused = protocol.settings(); // refuses wrong values before anything changes
+    var _ = protocol.settings(); // refuses wrong values before anything changes
   }
 
   void checkForThisComputer() {
@@ -135,7 +135,7 @@ record UpArguments(
       command.refuse(
           option -> LOCAL.contains(option.longestName()), " cannot be combined with --detach");
     }
-    var unused = protocol.settings(); // refuses wrong values before anything starts
+    var _ = protocol.settings(); // refuses wrong values before anything starts
     OutputFiles.requireOwn(command.typed());
   }
 

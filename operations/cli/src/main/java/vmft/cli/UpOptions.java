@@ -193,7 +193,7 @@ final class UpOptions {
   static final class PublicationConverter implements ITypeConverter<String> {
     @Override
     public String convert(String text) {
-      var unused = new Main.Parser<>(PortRange::expand).convert(text);
+      var _ = new Main.Parser<>(PortRange::expand).convert(text);
       return text;
     }
   }

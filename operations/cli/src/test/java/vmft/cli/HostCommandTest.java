@@ -29,7 +29,7 @@ final class HostCommandTest {
     try (TestHosts hosts = new TestHosts(folder, "a", "b", "c");
         Registry records = hosts.records()) {
       CompletableFuture<Integer> c = hosts.startHost("c");
-      var unused = hosts.startHost("b");
+      var _ = hosts.startHost("b");
       CompletableFuture<Integer> a = hosts.startHost("a");
       Records.Write first =
           records.records().claim(MachineRecord.unknown("m"), "first", Records.Reliance.NOTHING);

@@ -421,7 +421,7 @@ class JoinedMachineTest {
   }
 
   private static void keepBusy(RunningReplica replica, AtomicBoolean flood) {
-    var unused =
+    var _ =
         replica.change((live, answer) -> {
           if (flood.get()) {
             keepBusy(replica, flood);

@@ -65,7 +65,7 @@ class SavedMachineTest {
               0);
       printed.get(30, TimeUnit.SECONDS);
       CompletableFuture<Long> size = new CompletableFuture<>();
-      var unused =
+      var _ =
           replica.suspend((at, snapshot) -> {
             try (snapshot) {
               size.complete(

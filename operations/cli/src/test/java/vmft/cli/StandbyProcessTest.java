@@ -23,7 +23,7 @@ class StandbyProcessTest {
     Path log = Files.writeString(folder.resolve("replica.log"), "earlier\n");
     try (TestHosts hosts = new TestHosts(folder, "a");
         Computer a = new Computer(folder, hosts.certs("a"))) {
-      var unused = hosts.startHost("a", "--no-standby");
+      var _ = hosts.startHost("a", "--no-standby");
       Computer.Command standby =
           a.start("replica --certs " + hosts.certs("a")).awaitOutput(Standby.READY);
       try (Registry records = hosts.records()) {

@@ -40,7 +40,7 @@ final class UpCommandTest {
   void fiveHostsThatStartAtOnceAgreeAndSparesReplaceTheDead() throws Exception {
     try (TestHosts hosts = new TestHosts(folder, NAMES)) {
       for (String name : NAMES) {
-        var unused = hosts.startHost(name);
+        var _ = hosts.startHost(name);
       }
       for (int round = 0; round < ROUNDS; round++) {
         String machine = "idle-" + round;
@@ -69,7 +69,7 @@ final class UpCommandTest {
     try (TestHosts hosts = new TestHosts(folder, "a", "b")) {
       List<CompletableFuture<Integer>> commands = new ArrayList<>();
       for (String host : List.of("a", "b")) {
-        var unused = hosts.startHost(host);
+        var _ = hosts.startHost(host);
         List<String> up =
             new ArrayList<>(command(TestGuests.path("idle"), folder.resolve("console")));
         up.addAll(

@@ -173,7 +173,7 @@ final class LiveHistory implements History {
   /** The machine itself must not get stuck half-way. */
   private static void rehearse(Fork fork, Machine copy) throws IOException, RefusedChange {
     try {
-      var unused = fork.replayOn(copy);
+      var _ = fork.replayOn(copy);
     } catch (DivergenceException e) {
       throw new RefusedChange(
           "the way here cannot be repeated exactly; let the guest run on, and try again");

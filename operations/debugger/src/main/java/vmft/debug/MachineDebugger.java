@@ -190,7 +190,7 @@ public final class MachineDebugger implements Tether {
       GdbListener.Connection gdb, History history, Machine machine, Engine engine)
       throws IOException {
     if (gdb.beginsWithContinue()) {
-      var unused = history.runFreely(gdb::isInterruptPending); // the server answers that packet
+      var _ = history.runFreely(gdb::isInterruptPending); // the server answers that packet
     }
 
     standing = new Debugger(history, machine.blank(engine.forDebugger().factory()));

@@ -103,7 +103,7 @@ class SnapshotReplayTest {
         runTo(i * distance, replica, inputs);
         CompletableFuture<Taken> snapshot = new CompletableFuture<>();
         int before = i - 1;
-        var unused = replica.change((live, answer) -> live.save(before, taking(log, snapshot)));
+        var _ = replica.change((live, answer) -> live.save(before, taking(log, snapshot)));
         taken.add(snapshot.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
       }
       runTo((SNAPSHOTS + 1) * distance, replica, inputs);
@@ -117,7 +117,7 @@ class SnapshotReplayTest {
       List<LogEntry> log, CompletableFuture<Taken> taken) {
     return (at, captured) -> {
       int logEnd = log.size();
-      var unused =
+      var _ =
           taken.completeAsync(
               () -> new Taken(captured.number(), logEnd, read(captured)), Daemon.executor("test"));
       return true;

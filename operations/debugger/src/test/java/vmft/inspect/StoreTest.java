@@ -204,7 +204,7 @@ class StoreTest {
   /** If such a store had an end, its host would report it as a good copy. */
   @Test
   void storeWithoutItsLogHasNoEnd() {
-    var unused = storeLargeMachine(new byte[1]);
+    var _ = storeLargeMachine(new byte[1]);
     assertThat(StoreEnd.count(files())).isZero();
 
     Catalog.of(files()).logs().forEach(it -> files().delete(it.toString()));
@@ -231,7 +231,7 @@ class StoreTest {
   @Test
   void largeCheckpointIsRestoredIntoAMachineWithoutItsGuest() {
     byte[] data = incompressible();
-    var unused = storeLargeMachine(data);
+    var _ = storeLargeMachine(data);
     String digest = recover();
 
     try (Machine machine =
@@ -261,13 +261,13 @@ class StoreTest {
   private void checkpointChange(Store store, Machine machine, int value) {
     machine.memory().putInt(machine.memory().base() + (2 << 20) + 4096L * value, value);
     store.checkpoint(Store.Purpose.SHORTCUT, machine, START, ConsoleTail.EMPTY, 0, true);
-    var unused = store.cut(0, 0, true);
+    var _ = store.cut(0, 0, true);
     Wait.until(store::isWritten);
   }
 
   private String restoredDigest() {
     try (Machine machine = TestGuests.machine(image)) {
-      var unused = RestoredChain.of(files(), machine, () -> true);
+      var _ = RestoredChain.of(files(), machine, () -> true);
       return machine.digest(true).toString();
     }
   }
@@ -446,7 +446,7 @@ class StoreTest {
     recordLongLog(false);
     assertThatThrownBy(this::recoverInLaterRelease).hasMessageContaining("can replay its log");
 
-    var unused = recover();
+    var _ = recover();
     recoverInLaterRelease();
   }
 

@@ -49,7 +49,7 @@ public record HostNames(Registry registry) implements InvitationServer.Reservati
     try {
       Optional<Winner> last = read(name);
       if (holder(last).filter(address).isPresent()) {
-        var unused = write(name, last, FREE);
+        var _ = write(name, last, FREE);
       }
     } catch (IOException e) {
       // The reservation expires.

@@ -304,7 +304,7 @@ final class HostLoop implements HostController.Host, AutoCloseable {
     threads.shutdownNow();
     boolean interrupted = Thread.interrupted();
     files.ifPresent(ChannelServer::close);
-    var unused = threads.awaitTermination(Registry.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    var _ = threads.awaitTermination(Registry.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     if (interrupted) {
       Thread.currentThread().interrupt();
     }

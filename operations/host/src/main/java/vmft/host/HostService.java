@@ -120,7 +120,7 @@ public record HostService(
                 .ifPresent(it -> sink.note("The data of an earlier join was moved to " + it + "."));
           }
           new HostDrain(hosts).cancel();
-          var unused = LaunchProbe.HERE; // lists the files that are installed now
+          var _ = LaunchProbe.HERE; // lists the files that are installed now
           Supervisor.prepareRecoveries(new ReplicaProcesses(hosts, tls, launcher, () -> {}));
           serve(hosts, tls, sink);
         }

@@ -68,7 +68,7 @@ final class LaunchProbe {
 
   private Optional<String> refusal() {
     try {
-      var unused =
+      var _ =
           new ProcessBuilder(command)
               .redirectErrorStream(true)
               .redirectOutput(Redirect.DISCARD)

@@ -114,7 +114,7 @@ record ReplicaProcesses(
   public Supervisor.Child launch(String machine) throws IOException {
     MachineFolder folder = files(machine);
     Process replica = launcher.start(machine, folder.startLog());
-    var unused = replica.onExit().thenRun(onExit);
+    var _ = replica.onExit().thenRun(onExit);
     return new Launched(replica, folder);
   }
 

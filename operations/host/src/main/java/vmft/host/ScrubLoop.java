@@ -35,7 +35,7 @@ record ScrubLoop(Neighbours neighbours) implements Runnable {
     FileScrub files = new FileScrub(neighbours, folder, machine(name));
     try {
       if (files.hasFiles() && files.mark().isDue()) {
-        var unused = files.run(Pace.SLOW);
+        var _ = files.run(Pace.SLOW);
       }
       Optional<RestingVolume> volume = resting(name, folder);
       if (volume.isPresent() && volume.get().files().scrubMark().isDue()) {

@@ -96,8 +96,7 @@ public final class Standby implements HostService.Launcher, AutoCloseable {
 
   /** Starts to keep a process ready. Until this call, every replica starts cold. */
   public void keepReady() {
-    var unused =
-        timer.scheduleWithFixedDelay(this::check, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+    var _ = timer.scheduleWithFixedDelay(this::check, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private synchronized void check() {
@@ -107,7 +106,7 @@ public final class Standby implements HostService.Launcher, AutoCloseable {
         if (capacity.idleProcessors() >= IDLE_PROCESSORS
             && due
             && Math.min(Capacity.freeMiB(), HostLimits.HERE.cgroupRoom() >> 20) >= FREE_MIB) {
-          var unused = warmUp();
+          var _ = warmUp();
         }
       } else if (ready ? !process.isAlive() : due) {
         discard();

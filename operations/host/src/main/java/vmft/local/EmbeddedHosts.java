@@ -245,7 +245,7 @@ public final class EmbeddedHosts implements AutoCloseable {
     Process process = settings.launcher().start(machine.folderOf(folder.host()), file, ++launched);
     replicas.removeIf(it -> it.log().equals(file) && !it.process().isAlive());
     replicas.add(new Replica(process, file));
-    var unused = process.onExit().thenRun(this::wake);
+    var _ = process.onExit().thenRun(this::wake);
     return process;
   }
 
@@ -275,7 +275,7 @@ public final class EmbeddedHosts implements AutoCloseable {
 
   /** Waits until a replica ends, for at most this long. */
   public void pause(Duration time) throws InterruptedException {
-    var unused = exits.tryAcquire(time.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = exits.tryAcquire(time.toNanos(), TimeUnit.NANOSECONDS);
     exits.drainPermits();
   }
 
@@ -313,7 +313,7 @@ public final class EmbeddedHosts implements AutoCloseable {
       }
     }
     String off = new Holder.Off(record.holder().copies()).text();
-    var unused = registry.write(registry.records().claim(record, off, Reliance.NOTHING));
+    var _ = registry.write(registry.records().claim(record, off, Reliance.NOTHING));
     return read();
   }
 

@@ -214,7 +214,7 @@ public record LocalMachine(String name, Path path) {
   /** Keeps the hosts from ending until the result is closed. Waits if they are ending now. */
   public FileChannel keepHosts() throws IOException {
     FileChannel clients = openClients();
-    var unused = clients.lock(0, Long.MAX_VALUE, true);
+    var _ = clients.lock(0, Long.MAX_VALUE, true);
     return clients;
   }
 

@@ -113,7 +113,7 @@ public final class GuestCommand {
    * @throws IOException with one line if there is no answer, also if the guest was faster
    */
   public static void stopServices(Route route) throws IOException {
-    var unused =
+    var _ =
         answerOf(route.exchange(new GuestCommand(route).starting(Window.NONE, List.of("stop"))));
   }
 
@@ -127,7 +127,7 @@ public final class GuestCommand {
     GuestCommand command = start(route, Window.NONE, words);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {
-      var unused = command.readInto(limited(out, MAX_DATA_BYTES), OutputStream.nullOutputStream());
+      var _ = command.readInto(limited(out, MAX_DATA_BYTES), OutputStream.nullOutputStream());
     } finally {
       command.close();
     }
@@ -333,7 +333,7 @@ public final class GuestCommand {
   }
 
   private void endInput() throws IOException, InterruptedException {
-    var unused = ask(request(WRITE, written, new byte[0]));
+    var _ = ask(request(WRITE, written, new byte[0]));
   }
 
   /** Copies the command's output until it has ended, and returns its exit code. */
@@ -370,7 +370,7 @@ public final class GuestCommand {
    */
   public void close() {
     try {
-      var unused = route.exchange(request(CLOSE, 0, new byte[0]));
+      var _ = route.exchange(request(CLOSE, 0, new byte[0]));
     } catch (IOException | VmftException e) {
       // see above
     }

@@ -210,19 +210,19 @@ public record GuestReleases(GuestCommand.Route route) {
 
   /** Keeps the guest from deleting these parts before their release arrives. */
   public void expect(List<String> parts) throws IOException, InterruptedException {
-    var unused =
+    var _ =
         ask(NO_INPUT, Stream.concat(Stream.of("expect"), parts.stream()).toArray(String[]::new));
   }
 
   public void sendPart(String key, Path file) throws IOException, InterruptedException {
-    var unused = ask(out -> Files.copy(file, out), "part", key, Long.toString(Files.size(file)));
+    var _ = ask(out -> Files.copy(file, out), "part", key, Long.toString(Files.size(file)));
   }
 
   /** Gives the guest the runtime for its next boot, after the part with that key. */
   public void sendRuntime(String key, String digest, Path initramfs)
       throws IOException, InterruptedException {
     String bytes = Long.toString(Files.size(initramfs));
-    var unused = ask(out -> Files.copy(initramfs, out), "runtime", key, digest, bytes);
+    var _ = ask(out -> Files.copy(initramfs, out), "runtime", key, digest, bytes);
   }
 
   /** A release for a guest that has its parts. */

@@ -44,7 +44,7 @@ public final class ArbiterWatch implements Consumer<Boolean> {
     Duration timeout = settings.questions().timeout();
     return text -> {
       ArbiterGroup group = ArbiterGroup.parse(text);
-      var unused = group.resolve(tls).isProtectedBy(tls); // reports missing certificates here
+      var _ = group.resolve(tls).isProtectedBy(tls); // reports missing certificates here
       return new TermClaimer(
           () -> new RaftTestAndSet(group, tls),
           timeout,

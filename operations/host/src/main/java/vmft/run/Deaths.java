@@ -68,7 +68,7 @@ final class Deaths implements Watchdog.Listener {
 
   @Override
   public void onResetByPrimary() {
-    var unused = primary.get().thenAccept(it -> adopt(it.death()));
+    var _ = primary.get().thenAccept(it -> adopt(it.death()));
   }
 
   /** A guest that is still dead is found again after a takeover. */

@@ -76,7 +76,7 @@ public record GuestCache(Path folder, long maxBytes, LongSupplier freeBytes) {
     Path cached = folder.resolve(wanted.sha256());
     if (FileDigest.isFrozen(original) && Files.notExists(cached)) {
       DurableFile.createFolders(folder);
-      var unused = DurableFile.tryLink(original, cached); // a copy must check its room first
+      var _ = DurableFile.tryLink(original, cached); // a copy must check its room first
     }
     return get(wanted, copy -> Files.copy(original, copy));
   }

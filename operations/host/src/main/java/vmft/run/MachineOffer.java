@@ -87,7 +87,7 @@ public record MachineOffer(
   public static boolean isOfLaterBoard(HostAndPort live, TlsSettings tls, Duration patience)
       throws IOException {
     try {
-      var unused = configuration(live, tls, patience).map(MachineConfig::continued);
+      var _ = configuration(live, tls, patience).map(MachineConfig::continued);
       return false;
     } catch (IllegalArgumentException e) {
       return true;

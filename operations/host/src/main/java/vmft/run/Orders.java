@@ -89,7 +89,7 @@ public final class Orders {
       throws IOException {
     String guest = OfferedMachine.fetch(replica, tls, CONNECTION, null).files().text();
     String subject = new ReplicaRequest(Kind.SEND_SNAPSHOT, guest).toOrder(machine);
-    var unused =
+    var _ =
         DurableFile.replace(
             file,
             out -> Inquiry.ask(replica, tls, subject, CONNECTION, patience, Long.MAX_VALUE, out),

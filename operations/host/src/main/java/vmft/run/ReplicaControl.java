@@ -362,11 +362,11 @@ public final class ReplicaControl implements Responder, AutoCloseable {
               return written.join().isEmpty();
             })
             : replica.save((at, snapshot) -> {
-              var unused =
+              var _ =
                   written.completeAsync(
                       () -> write(file, guest, at, snapshot), Daemon.executor("snapshot-writer"));
             });
-    var unused = begun.thenAccept(obstacle -> obstacle.ifPresent(it -> written.complete(obstacle)));
+    var _ = begun.thenAccept(obstacle -> obstacle.ifPresent(it -> written.complete(obstacle)));
     return report(written.join().map(Objection::text).orElse(null));
   }
 

@@ -185,12 +185,12 @@ public final class ReplicaWatch implements Consumer<Milestone>, AutoCloseable {
   ReplicaStatus awaitEnd(RunningReplica replica) throws InterruptedException {
     Runnable sample = () -> sample(replica);
     if (forPrograms) {
-      var unused =
+      var _ =
           reporter.scheduleAtFixedRate(sample, SAMPLE_MILLIS, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
     } else {
       // Not at once, because a takeover needs the processors first.
       replica.onChange(() -> {
-        var unused = reporter.schedule(sample, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = reporter.schedule(sample, SAMPLE_MILLIS, TimeUnit.MILLISECONDS);
       });
       inBackground(sample);
     }

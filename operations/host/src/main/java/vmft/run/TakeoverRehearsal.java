@@ -88,7 +88,7 @@ public final class TakeoverRehearsal {
                   network);
           RunningReplica backup = ProtectedRun.join(second.parts(), live, false, PATIENCE, null)) {
         await(primary, ReplicaStatus::isProtected);
-        var unused = OfferedMachine.status(live, registry.tls(), PATIENCE);
+        var _ = OfferedMachine.status(live, registry.tls(), PATIENCE);
         await(backup, ReplicaStatus::isProtected);
         network.awaitAnswers(1, PATIENCE);
         primary.close();

@@ -207,7 +207,7 @@ public final class Tracing implements AutoCloseable {
       return entry -> {};
     }
     Path origin = SnapshotFile.startOf(path).toAbsolutePath();
-    var unused = DurableFile.replace(origin, out -> Files.copy(snapshot, out), DurableFile.PRIVATE);
+    var _ = DurableFile.replace(origin, out -> Files.copy(snapshot, out), DurableFile.PRIVATE);
     String id = ImageIdentity.of(SnapshotFile.open(origin).description().identity()).snapshot();
     String files = GuestFiles.parse(guestFiles).withSnapshot(origin).text();
     return begin(ImageIdentity.startingFrom(id, identity), Role.PRIMARY, files);

@@ -201,14 +201,14 @@ public final class MachineWatch implements AutoCloseable {
    */
   public void start(Consumer<MachineEvent> listener) {
     arbiter.ifPresent(it -> {
-      var unused =
+      var _ =
           clock.scheduleWithFixedDelay(
               () -> readRecords(it), 0, RECORDS_MILLIS, TimeUnit.MILLISECONDS);
-      unused =
+      var _ =
           clock.scheduleWithFixedDelay(
               () -> findListening(it), RECORDS_MILLIS, RECORDS_MILLIS, TimeUnit.MILLISECONDS);
     });
-    var unused =
+    var _ =
         clock.scheduleAtFixedRate(() -> look(listener), 0, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
   }
 

@@ -1,6 +1,5 @@
 package vmft.watch;
 
-import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
@@ -11,6 +10,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.core.Daemon;
+import vmft.core.Subprocess;
 
 /** Runs the operator's command for each event, one after the other, so that messages keep order. */
 public final class Notifier implements Consumer<MachineEvent>, AutoCloseable {
@@ -57,7 +57,6 @@ public final class Notifier implements Consumer<MachineEvent>, AutoCloseable {
       // The output goes to stderr, because stdout may be for programs.
       ProcessBuilder shell =
           new ProcessBuilder("sh", "-c", "exec >&2\n" + command)
-              .redirectInput(Redirect.from(new File("/dev/null")))
               .redirectOutput(Redirect.DISCARD)
               .redirectError(Redirect.INHERIT);
       shell
@@ -67,28 +66,20 @@ public final class Notifier implements Consumer<MachineEvent>, AutoCloseable {
                   "VMFT_EVENT", event.kind().toString(),
                   "VMFT_MACHINE", event.machine(),
                   "VMFT_TEXT", event.text()));
-      await(shell.start(), event);
-    } catch (IOException e) {
-      notes.accept("--on-event: cannot run a shell: " + e.getMessage());
-    }
-  }
-
-  private void await(Process process, MachineEvent event) {
-    try {
-      if (!process.waitFor(patience.toMillis(), TimeUnit.MILLISECONDS)) {
+      int exitCode = new Subprocess(shell).within(patience).run().exitCode();
+      if (exitCode == Subprocess.KILLED) {
         notes.accept(
             "--on-event: the command was killed, because it took more than %d s for: %s"
                 .formatted(patience.toSeconds(), event.text()));
-      } else if (process.exitValue() != 0) {
+      } else if (exitCode != 0) {
         notes.accept(
             "--on-event: the command failed with exit code %d for: %s"
-                .formatted(process.exitValue(), event.text()));
+                .formatted(exitCode, event.text()));
       }
-    } catch (InterruptedException e) {
+    } catch (IOException e) {
+      notes.accept("--on-event: cannot run a shell: " + e.getMessage());
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
-    } finally {
-      process.descendants().forEach(ProcessHandle::destroyForcibly);
-      process.destroyForcibly();
     }
   }
 

@@ -35,7 +35,7 @@ class DiskWatchTest {
   }
 
   private State afterNextCheck() {
-    var unused = after(DiskWatch.PERIOD);
+    var _ = after(DiskWatch.PERIOD);
     checks.remove().run();
     return after(Duration.ZERO);
   }

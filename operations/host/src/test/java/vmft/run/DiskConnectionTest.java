@@ -75,7 +75,7 @@ class DiskConnectionTest {
 
   private static DiskConnection ofSavedMachine(NbdUri uri) {
     DiskConnection disk = DiskConnection.toShared(uri, LOCAL_ONLY);
-    var unused = disk.kind(RemoteDisk.Use.SHARED, true);
+    var _ = disk.kind(RemoteDisk.Use.SHARED, true);
     disk.addTo(World.withoutNetwork(bytes -> {})).disk().orElseThrow().onMachineSaved();
     return disk;
   }

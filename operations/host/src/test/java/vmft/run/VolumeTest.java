@@ -256,7 +256,7 @@ class VolumeTest {
   private void createChecksums(Path file) throws IOException {
     new VolumeFiles(file).trust();
     try (Volume volume = open(file, LOCAL_ONLY)) {
-      var unused = volume.answer(VolumeQuestion.of(VolumeQuestion.Kind.VERIFY, 0));
+      var _ = volume.answer(VolumeQuestion.of(VolumeQuestion.Kind.VERIFY, 0));
     }
   }
 

@@ -56,18 +56,19 @@ public final class Outline {
   }
 
   private void addSource(Service.Source source) {
-    if (source instanceof Service.Packages packages) {
-      add("packages", packages.names().isEmpty() ? List.of("busybox") : packages.names());
-    } else if (source instanceof Service.Container container) {
-      add("image", withoutLogin(container.reference()));
-    } else if (source instanceof Service.Build build) {
-      add("build", withoutLogin(build.context()));
-      add("inline Dockerfile", build.dockerfile().isPresent());
-      add(
-          "build options",
-          build.options().stream()
-              .map(it -> withoutLogin(it.replaceFirst("(?s)^(--build-arg=[^=]*)=.*", "$1")))
-              .toList());
+    switch (source) {
+      case Service.Packages packages ->
+          add("packages", packages.names().isEmpty() ? List.of("busybox") : packages.names());
+      case Service.Container container -> add("image", withoutLogin(container.reference()));
+      case Service.Build build -> {
+        add("build", withoutLogin(build.context()));
+        add("inline Dockerfile", build.dockerfile().isPresent());
+        add(
+            "build options",
+            build.options().stream()
+                .map(it -> withoutLogin(it.replaceFirst("(?s)^(--build-arg=[^=]*)=.*", "$1")))
+                .toList());
+      }
     }
     add("platform", source.platform().map(Processor::platform));
   }
@@ -221,18 +222,16 @@ public final class Outline {
 
   /** Adds nothing for a value that is empty, zero or false. */
   private void add(String key, Object value) {
-    String text = value.toString();
-    if (value instanceof Optional<?> it) {
-      text = it.map(Object::toString).orElse("");
-    } else if (value instanceof Collection<?> it) {
-      text = it.stream().map(Object::toString).collect(Collectors.joining(", "));
-    } else if (value instanceof Boolean it) {
-      text = it ? "yes" : "";
-    } else if (value instanceof Duration it) {
-      text = it.isZero() ? "" : seconds(it);
-    } else if (value instanceof Number it && it.longValue() == 0) {
-      text = "";
-    }
+    String text =
+        switch (value) {
+          case Optional<?> it -> it.map(Object::toString).orElse("");
+          case Collection<?> it ->
+              it.stream().map(Object::toString).collect(Collectors.joining(", "));
+          case Boolean it -> it ? "yes" : "";
+          case Duration it -> it.isZero() ? "" : seconds(it);
+          case Number it when it.longValue() == 0 -> "";
+          default -> value.toString();
+        };
     if (!text.isEmpty()) {
       lines.add(line("  " + key, text));
     }

@@ -232,21 +232,22 @@ public final class ClientHandshake {
   }
 
   private void onInfo(Info info) throws ProtocolException {
-    if (info instanceof Info.Export found) {
-      size = found;
-    } else if (info instanceof Info.Description found) {
-      description = found.text();
-    } else if (info instanceof Info.BlockSize found) {
-      int minimum = found.minimum();
-      if (minimum < 1
-          || minimum > MAX_MIN_BLOCK
-          || Integer.bitCount(minimum) != 1
-          || found.maximum() < minimum) {
-        throw new ProtocolException(
-            "block size: expected a power of 2 up to %d and a larger maximum, found %s"
-                .formatted(MAX_MIN_BLOCK, found));
+    switch (info) {
+      case Info.Export found -> size = found;
+      case Info.Description found -> description = found.text();
+      case Info.BlockSize found -> {
+        int minimum = found.minimum();
+        if (minimum < 1
+            || minimum > MAX_MIN_BLOCK
+            || Integer.bitCount(minimum) != 1
+            || found.maximum() < minimum) {
+          throw new ProtocolException(
+              "block size: expected a power of 2 up to %d and a larger maximum, found %s"
+                  .formatted(MAX_MIN_BLOCK, found));
+        }
+        blockSize = found;
       }
-      blockSize = found;
+      default -> {}
     }
   }
 

@@ -202,13 +202,14 @@ public final class ReplyDecoder {
     }
 
     void add(ChunkPayload payload) throws ProtocolException {
-      if (payload instanceof ChunkPayload.Hole hole) {
-        place(hole.offset(), hole.length());
-      } else if (payload instanceof ChunkPayload.Failure failure && error == NbdError.OK) {
-        NbdError found = NbdError.of(failure.error());
-        error = found == NbdError.OK ? NbdError.EINVAL : found;
-      } else if (payload instanceof ChunkPayload.BlockStatus status) {
-        addExtents(status);
+      switch (payload) {
+        case ChunkPayload.Hole hole -> place(hole.offset(), hole.length());
+        case ChunkPayload.Failure failure when error == NbdError.OK -> {
+          NbdError found = NbdError.of(failure.error());
+          error = found == NbdError.OK ? NbdError.EINVAL : found;
+        }
+        case ChunkPayload.BlockStatus status -> addExtents(status);
+        default -> {}
       }
     }
 

@@ -152,7 +152,7 @@ public final class SparseFile implements Closeable {
    * @param length 0 for the rest of the file
    */
   public void dropCache(long offset, long length) throws IOException {
-    var unused =
+    var _ =
         call(
             "drop pages",
             file -> Libc.POSIX_FADVISE.call(file, offset, length, Libc.FADV_DONTNEED));

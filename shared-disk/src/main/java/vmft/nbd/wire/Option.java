@@ -79,25 +79,31 @@ public sealed interface Option {
   }
 
   private static byte[] data(Option option) {
-    if (option instanceof OpenByName open) {
-      return Text.encode(open.name());
-    } else if (option instanceof Open open) {
-      byte[] name = Text.encode(open.name());
-      int bytes = Integer.BYTES + name.length + Short.BYTES * (1 + open.requests().size());
-      ByteBuffer out = ByteBuffer.allocate(bytes).putInt(name.length).put(name);
-      out.putShort((short) open.requests().size());
-      open.requests().forEach(type -> out.putShort(type.shortValue()));
-      return out.array();
-    } else if (option instanceof MetaContexts contexts) {
-      byte[] export = Text.encode(contexts.export());
-      List<byte[]> queries = contexts.queries().stream().map(Text::encode).toList();
-      int bytes = queries.stream().mapToInt(query -> Integer.BYTES + query.length).sum();
-      ByteBuffer out = ByteBuffer.allocate(2 * Integer.BYTES + export.length + bytes);
-      out.putInt(export.length).put(export).putInt(queries.size());
-      queries.forEach(query -> out.putInt(query.length).put(query));
-      return out.array();
+    switch (option) {
+      case OpenByName open -> {
+        return Text.encode(open.name());
+      }
+      case Open open -> {
+        byte[] name = Text.encode(open.name());
+        int bytes = Integer.BYTES + name.length + Short.BYTES * (1 + open.requests().size());
+        ByteBuffer out = ByteBuffer.allocate(bytes).putInt(name.length).put(name);
+        out.putShort((short) open.requests().size());
+        open.requests().forEach(type -> out.putShort(type.shortValue()));
+        return out.array();
+      }
+      case MetaContexts contexts -> {
+        byte[] export = Text.encode(contexts.export());
+        List<byte[]> queries = contexts.queries().stream().map(Text::encode).toList();
+        int bytes = queries.stream().mapToInt(query -> Integer.BYTES + query.length).sum();
+        ByteBuffer out = ByteBuffer.allocate(2 * Integer.BYTES + export.length + bytes);
+        out.putInt(export.length).put(export).putInt(queries.size());
+        queries.forEach(query -> out.putInt(query.length).put(query));
+        return out.array();
+      }
+      default -> {
+        return new byte[0];
+      }
     }
-    return new byte[0];
   }
 
   /** Takes the next option off the buffer; empty if it is incomplete. */

@@ -82,15 +82,15 @@ public sealed interface OptionReply {
 
   private static ByteBuffer data(OptionReply reply) {
     ByteBuffer out = ByteBuffer.allocate(Integer.BYTES + 2 * Text.MAX_BYTES);
-    if (reply instanceof Server server) {
-      byte[] name = Text.encode(server.name());
-      out.putInt(name.length).put(name).put(Text.encodeMessage(server.details()));
-    } else if (reply instanceof Information information) {
-      information.info().encode(out);
-    } else if (reply instanceof MetaContext context) {
-      out.putInt(context.id()).put(Text.encode(context.name()));
-    } else if (reply instanceof Refusal refusal) {
-      out.put(Text.encodeMessage(refusal.message()));
+    switch (reply) {
+      case Server server -> {
+        byte[] name = Text.encode(server.name());
+        out.putInt(name.length).put(name).put(Text.encodeMessage(server.details()));
+      }
+      case Information information -> information.info().encode(out);
+      case MetaContext context -> out.putInt(context.id()).put(Text.encode(context.name()));
+      case Refusal refusal -> out.put(Text.encodeMessage(refusal.message()));
+      default -> {}
     }
     return out.flip();
   }

@@ -181,7 +181,7 @@ final class Leeway {
   private void apply(Rule rule, Runnable action) {
     hasChanged = false;
     action.run();
-    var unused = counted(rule, hasChanged);
+    var _ = counted(rule, hasChanged);
   }
 
   private void keepUndefinedCodes() {

@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import vmft.cluster.HostGroup;
 import vmft.cluster.Lab;
 import vmft.cluster.Programs;
+import vmft.core.Subprocess;
 
 /** The traffic of the rules about single TCP connections. */
 final class Streams {
@@ -88,7 +89,7 @@ final class Streams {
               address,
               port,
               Long.toString(messages.offset()));
-      Programs.Outcome consumer = Programs.attempt(new ProcessBuilder(command), messages.bytes());
+      Subprocess.Outcome consumer = new Subprocess(command).reading(messages.bytes()).run();
       if (consumer.exitCode() != 0) {
         throw new IOException("on " + host + ": " + consumer.lastLine());
       }

@@ -163,12 +163,11 @@ public final class ConsoleClient implements AutoCloseable {
     @Override
     public void onMessage(byte[] bytes) {
       ConsoleMessage message = ConsoleMessage.decode(bytes);
-      if (message instanceof Output output) {
-        onOutput(output);
-      } else if (message instanceof ConsoleMessage.State state) {
-        onState(state);
-      } else if (message instanceof Answer answer) {
-        session.onAnswer(number, answer);
+      switch (message) {
+        case Output output -> onOutput(output);
+        case ConsoleMessage.State state -> onState(state);
+        case Answer answer -> session.onAnswer(number, answer);
+        default -> {}
       }
       reportAccepted();
       sendInput();

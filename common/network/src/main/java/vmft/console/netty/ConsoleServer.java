@@ -236,7 +236,7 @@ public final class ConsoleServer implements AutoCloseable {
     }
 
     private void send(ConsoleMessage message) {
-      var unused = context.write(message.encode(), context.voidPromise());
+      var _ = context.write(message.encode(), context.voidPromise());
     }
 
     /** Stops reading input from a console that does not read output. */

@@ -390,7 +390,7 @@ final class Gateway implements AutoCloseable {
     for (int i = 0; i < FRAMES_PER_TURN && !frames.isEmpty(); i++) {
       byte[] frame = frames.remove();
       queuedBytes.addAndGet(-frame.length);
-      var unused = drops.guard(() -> fromSwitch(frame));
+      var _ = drops.guard(() -> fromSwitch(frame));
     }
     tcp.flush();
     if (guest.isFound() && (mayHaveMissedFrames.getAndSet(false) || !wasFound)) {

@@ -48,7 +48,7 @@ public final class UdpSocket implements AutoCloseable {
 
   /** Queues a datagram for the reader, or drops it if the queue is full. */
   void deposit(Ipv4Address from, UdpDatagram datagram) {
-    var unused = arrived.offer(new Received(from, datagram.sourcePort(), datagram.payload()));
+    var _ = arrived.offer(new Received(from, datagram.sourcePort(), datagram.payload()));
   }
 
   /** Frees the port. */

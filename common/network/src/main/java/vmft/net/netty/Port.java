@@ -67,7 +67,7 @@ final class Port {
 
     @Override
     public void close() {
-      var unused = channel.close();
+      var _ = channel.close();
     }
   }
 

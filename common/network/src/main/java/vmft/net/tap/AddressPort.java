@@ -63,7 +63,7 @@ public final class AddressPort implements HostPort, AutoCloseable {
     shared = new SharedCard(guest, addresses, hostAt(card), new Wires(frames), now());
     firewalls = addresses.stream().map(FirewallCheck::new).toList();
     try {
-      var unused = neighbours.listenAt(card); // the first announcement needs the host's load
+      var _ = neighbours.listenAt(card); // the first announcement needs the host's load
       plugInto(card);
     } catch (Errno e) {
       neighbours.close();
@@ -282,7 +282,7 @@ public final class AddressPort implements HostPort, AutoCloseable {
 
     @Override
     public void directHostTo(IpAddress address) {
-      var unused = lessons.offer(address);
+      var _ = lessons.offer(address);
     }
 
     @Override

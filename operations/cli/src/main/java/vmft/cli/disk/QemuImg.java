@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.function.LongConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import vmft.core.Failure;
+import vmft.core.Subprocess;
+import vmft.core.Subprocess.Outcome;
 import vmft.core.VmftException;
 import vmft.device.disk.DiskConfig;
 import vmft.device.disk.Drive;
@@ -45,6 +48,10 @@ record QemuImg(ForeignDisk disk, long bytes, Map<String, Object> options, boolea
 
   // Exit codes
   private static final List<Integer> CORRUPT = List.of(1, 2); // the check of a VMDK has the first
+
+  /** The exit code after Ctrl-C, which reaches the program, too. */
+  private static final int INTERRUPTED = 128 + 2;
+
   private static final int NOT_FOUND = 127;
 
   private static final Pattern PROGRESS = Pattern.compile(" *\\(([0-9.]+)/100%\\)");
@@ -76,18 +83,15 @@ record QemuImg(ForeignDisk disk, long bytes, Map<String, Object> options, boolea
     if (disk.format().equals("qcow2") || disk.format().equals("vmdk")) {
       options.put("backing", "");
     }
-    LimitedProgram answer = run(CHECK_TIMEOUT, _ -> true, "info", "--output=json", name(options));
-    boolean isInUse =
-        answer.lines().stream().anyMatch(it -> it.contains("Is another process using"));
+    Outcome answer = run(CHECK_TIMEOUT, _ -> true, "info", "--output=json", name(options));
+    boolean isInUse = answer.text().contains("Is another process using");
     if (isInUse) {
       options.put("force-share", true);
       answer = run(CHECK_TIMEOUT, _ -> true, "info", "--output=json", name(options));
     }
-    List<String> lines = requireSuccess(disk, answer).lines();
+    Stream<String> lines = requireSuccess(disk, answer).text().lines();
     Info info =
-        Json.read(
-                String.join("", lines.stream().dropWhile(it -> !it.equals("{")).toList()),
-                Info.class)
+        Json.read(String.join("", lines.dropWhile(it -> !it.equals("{")).toList()), Info.class)
             .orElseThrow(() -> disk.refusal("qemu-img cannot describe it"));
     // The counts of references in a dirty image are only late, and reading needs none.
     if (!isInUse
@@ -135,7 +139,7 @@ record QemuImg(ForeignDisk disk, long bytes, Map<String, Object> options, boolea
    */
   void copyTo(Path target, long offset, LongConsumer progress)
       throws IOException, InterruptedException {
-    LimitedProgram.Listener shows =
+    Subprocess.Listener shows =
         line -> {
           Reserve.require(target.getParent(), 0);
           Matcher share = PROGRESS.matcher(line);
@@ -159,14 +163,7 @@ record QemuImg(ForeignDisk disk, long bytes, Map<String, Object> options, boolea
   BlockStore overlay(Path scratch) throws IOException {
     Path socket = Files.createTempDirectory("vmft-disk").resolve("socket");
     ProcessBuilder builder =
-        LimitedProgram.tied(
-            List.of(
-                "prlimit",
-                MAX_MEMORY,
-                "qemu-nbd",
-                "--snapshot",
-                "--socket=" + socket,
-                name(options)));
+        confined("qemu-nbd", "--snapshot", "--socket=" + socket, name(options));
     builder.environment().put("TMPDIR", scratch.toString());
     Process server = builder.redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
     try {
@@ -184,22 +181,31 @@ record QemuImg(ForeignDisk disk, long bytes, Map<String, Object> options, boolea
     }
   }
 
-  private static LimitedProgram run(
-      Duration limit, LimitedProgram.Listener listener, String... arguments)
+  private static Outcome run(Duration limit, Subprocess.Listener listener, String... arguments)
       throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>(List.of("prlimit", MAX_MEMORY, "qemu-img"));
-    command.addAll(List.of(arguments));
-    return LimitedProgram.run(command, limit, listener);
+    Outcome outcome = new Subprocess(confined("qemu-img", arguments)).within(limit).run(listener);
+    if (outcome.exitCode() == INTERRUPTED) {
+      throw new InterruptedException();
+    }
+    return outcome;
   }
 
-  private static LimitedProgram requireSuccess(ForeignDisk disk, LimitedProgram run) {
+  /** Returns a process with little memory, which ends with the thread that starts it. */
+  private static ProcessBuilder confined(String program, String... arguments) {
+    List<String> command =
+        new ArrayList<>(List.of("setpriv", "--pdeathsig", "KILL", "prlimit", MAX_MEMORY, program));
+    command.addAll(List.of(arguments));
+    return new ProcessBuilder(command).redirectErrorStream(true);
+  }
+
+  private static Outcome requireSuccess(ForeignDisk disk, Outcome run) {
     if (run.exitCode() == NOT_FOUND) {
       throw new VmftException(
           Failure.MISSING, "a disk as the guest needs qemu-img; install the package qemu-utils");
-    } else if (run.exitCode() == LimitedProgram.KILLED) {
+    } else if (run.exitCode() == Subprocess.KILLED) {
       throw disk.refusal(
           "qemu-img needs too much time or memory for it; see: qemu-img check " + disk.file());
-    } else if (run.exitCode() != 0 && String.join("", run.lines()).contains("\" lock")) {
+    } else if (run.exitCode() != 0 && run.text().contains("\" lock")) {
       throw disk.refusal("it is in use; shut its virtual machine down first");
     } else if (run.exitCode() != 0) {
       throw disk.refusal(

@@ -1,11 +1,11 @@
 package vmft.cli.terminal;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import vmft.core.Subprocess;
 import vmft.mail.GuestCommand;
 
 /** The terminal at stdin, in raw mode until closed or until the process exits. */
@@ -69,13 +69,11 @@ public final class Terminal implements AutoCloseable {
   /** Runs a command on this terminal and returns its output; empty if it fails. */
   private static Optional<String> run(String... command) {
     try {
-      Process process =
+      ProcessBuilder program =
           new ProcessBuilder(command)
-              .redirectInput(ProcessBuilder.Redirect.INHERIT)
-              .redirectError(ProcessBuilder.Redirect.DISCARD)
-              .start();
-      String output = new String(process.getInputStream().readAllBytes(), US_ASCII).strip();
-      return process.waitFor() == 0 ? Optional.of(output) : Optional.empty();
+              .redirectInput(Redirect.INHERIT)
+              .redirectError(Redirect.DISCARD);
+      return Optional.of(new Subprocess(program).run().ofSuccess());
     } catch (IOException e) {
       return Optional.empty();
     } catch (InterruptedException e) {

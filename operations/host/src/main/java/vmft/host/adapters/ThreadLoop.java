@@ -44,7 +44,7 @@ public final class ThreadLoop implements EventLoop, AutoCloseable {
   @Override
   public void after(Duration delay, Runnable step) {
     try {
-      var unused = thread.schedule(() -> take(step), delay.toNanos(), TimeUnit.NANOSECONDS);
+      var _ = thread.schedule(() -> take(step), delay.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
       // closed
     }

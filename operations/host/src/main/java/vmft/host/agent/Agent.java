@@ -155,7 +155,7 @@ public final class Agent implements MachineController.Runner {
   public boolean findGuest(Blueprint blueprint) {
     MachineId id = registry.hosts().machine(assignment.name());
     try {
-      var unused =
+      var _ =
           OfferedMachine.inFolder(
               Blueprints.offer(blueprint, id, Optional.empty()), folder.guest(blueprint), tls);
       return true;
@@ -178,7 +178,7 @@ public final class Agent implements MachineController.Runner {
 
   @Override
   public void report(Write record) {
-    var unused = loop.call(() -> registry.attempt(record, ClusterClient.PATIENCE));
+    var _ = loop.call(() -> registry.attempt(record, ClusterClient.PATIENCE));
   }
 
   @Override

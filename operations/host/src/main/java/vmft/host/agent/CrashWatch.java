@@ -61,7 +61,7 @@ public final class CrashWatch {
 
   /** Records it if a replica's process dies of SIGSEGV. The parent of that process calls this. */
   public void watch(Process replica) {
-    var unused =
+    var _ =
         replica
             .onExit()
             .thenAccept(ended -> {

@@ -191,7 +191,7 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
       offered.rehearse(); // a newer release takes over without having replayed anything
     }
     if (blueprint.hasSeparateDisks()) {
-      var unused = assembly.ownServer();
+      var _ = assembly.ownServer();
     }
   }
 

@@ -188,9 +188,9 @@ final class ReplicaStore implements AutoCloseable {
   public void close() {
     onProgress = () -> {};
     if (store != null) {
-      var unused = await(store::isWritten, LAST_WRITES);
+      var _ = await(store::isWritten, LAST_WRITES);
       store.fail("the replica has ended");
-      unused = await(store::isIdle, LAST_WRITES);
+      var _ = await(store::isIdle, LAST_WRITES);
     }
     log.shutdown();
     checkpoints.shutdown();

@@ -227,7 +227,7 @@ public final class FlightRecorder {
         Files.deleteIfExists(file); // an older snapshot must never meet this volume
         DurableFile.rename(image, SnapshotFile.volumeOf(file));
       }
-      var unused = machine.takeOutputs();
+      var _ = machine.takeOutputs();
       SnapshotFile.write(file, past.identity(), guest, machine);
     }
   }

@@ -114,7 +114,7 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
       }
       TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
       if (now.machine().backup().isEmpty()) {
-        var unused = registry.awaitChange(WATCH);
+        var _ = registry.awaitChange(WATCH);
       }
     }
   }
@@ -149,7 +149,7 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
       }
       notes.onceItLasts("WAITING for the second backup of " + name);
       TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
-      var unused = registry.awaitChange(WATCH);
+      var _ = registry.awaitChange(WATCH);
     }
   }
 

@@ -68,7 +68,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
     try {
       MachineConfig config = Blueprints.config(blueprint);
       if (blueprint.volume().isPresent()) {
-        var unused =
+        var _ =
             config.withDisk(
                 new RemoteDisk(
                     RemoteDisk.Use.SEPARATE,
@@ -120,7 +120,7 @@ record Seeding(MachineFolder folder, TlsSettings tls, Blueprint blueprint, Sourc
   private void useServer(Copy copy, RemoteDiskArgument own) throws IOException {
     if (own.levelWith().isPresent()) {
       try (DiskConnection disk = DiskConnection.toSeparate(own.uri(), tls)) {
-        var unused = disk.levelWith(own.levelWith().get(), DiskCopy.Progress.NONE);
+        var _ = disk.levelWith(own.levelWith().get(), DiskCopy.Progress.NONE);
       }
     }
     folder.useServer(blueprint, copy.id(), own.uri().toString());

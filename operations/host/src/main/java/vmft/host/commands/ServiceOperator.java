@@ -355,7 +355,7 @@ public record ServiceOperator(Registry registry, String name, Consumer<String> p
     @Override
     public void install(Blueprint next) {
       MachineFolder folder = MachineFolder.of(registry.hosts(), name);
-      var unused =
+      var _ =
           new Seeding(folder, registry.tls(), next, sources)
               .prepare(Change.Seed.NONE, Inventory.empty(folder.host()));
     }

@@ -89,7 +89,7 @@ public record ConsoleLog(Path file) {
   private static ByteBuffer intactPart(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
       ByteBuffer records = ByteBuffer.wrap(in.readNBytes(MAX_FILE_BYTES));
-      var unused = parse(records);
+      var _ = parse(records);
       return records.flip();
     } catch (NoSuchFileException e) {
       return ByteBuffer.allocate(0);

@@ -176,7 +176,7 @@ public record CopyServer(Neighbours neighbours, Function<String, MachineFolder> 
     try (FileChannel file = FileChannel.open(image)) {
       for (int at = 0; at < region.limit(); at += Layout.BLOCK_BYTES) {
         try {
-          var unused = file.read(region.slice(at, Layout.BLOCK_BYTES), offset + at);
+          var _ = file.read(region.slice(at, Layout.BLOCK_BYTES), offset + at);
         } catch (IOException e) {
           // a bad sector
         }

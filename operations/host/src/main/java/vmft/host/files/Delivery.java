@@ -150,7 +150,7 @@ public final class Delivery {
         return new ByteArrayInputStream("busy".getBytes(UTF_8));
       }
       try {
-        var unused = fetches.remove(parcel).get();
+        var _ = fetches.remove(parcel).get();
         return new ByteArrayInputStream(DONE.getBytes(UTF_8));
       } catch (ExecutionException | InterruptedException e) {
         throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);

@@ -125,7 +125,7 @@ public record FileScrub(Neighbours neighbours, MachineFolder folder, MachineReco
 
   private static String sha256(InputStream file) throws IOException {
     MessageDigest sha = Sha256.create();
-    var unused = new DigestInputStream(file, sha).transferTo(OutputStream.nullOutputStream());
+    var _ = new DigestInputStream(file, sha).transferTo(OutputStream.nullOutputStream());
     return HexFormat.of().formatHex(sha.digest());
   }
 
@@ -177,7 +177,7 @@ public record FileScrub(Neighbours neighbours, MachineFolder folder, MachineReco
     RemoteOriginal original =
         new RemoteOriginal(
             neighbours.hosts().machine(machine.name()), neighbours.tls(), at.get(), folder, wanted);
-    var unused =
+    var _ =
         DurableFile.replace(
             into,
             out -> original.read(file.name, out),

@@ -132,7 +132,7 @@ public final class RemoteOriginal implements Original {
     Blueprint blueprint = own.blueprint();
     GuestCache shelf = new GuestCache(folder.guest(blueprint), Long.MAX_VALUE);
     for (GuestFile file : Blueprints.guestFiles(blueprint)) {
-      var unused = shelf.get(file, out -> read(CopyServer.GUEST + file.sha256(), out));
+      var _ = shelf.get(file, out -> read(CopyServer.GUEST + file.sha256(), out));
     }
     Path incoming = folder.incoming(blueprint);
     Folders.delete(incoming);

@@ -70,7 +70,7 @@ final class StoreController {
     Durability.Report report = replica.storeReport();
     if (report.stage() == Stage.KEPT && !labelled) {
       labelled = true;
-      var unused = label.set(store.id());
+      var _ = label.set(store.id());
     }
     if (report.stage() == Stage.FAILED) {
       recordedAsKept = false;

@@ -106,7 +106,7 @@ public final class Supervisor {
       List<String> stored = host.storedMachines();
       for (String name : stored.subList(0, Math.min(stored.size(), host.processors()))) {
         if (!host.files(name).isLocked()) {
-          var unused = host.launch(name);
+          var _ = host.launch(name);
         }
       }
     } catch (IOException e) {

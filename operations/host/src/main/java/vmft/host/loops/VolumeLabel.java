@@ -55,7 +55,7 @@ final class VolumeLabel {
   /** Repeats a write that has failed. */
   void retry() {
     if (!writing.isPending() && failed.isPresent()) {
-      var unused = set(failed.get());
+      var _ = set(failed.get());
     }
   }
 

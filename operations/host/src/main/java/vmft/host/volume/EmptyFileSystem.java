@@ -2,11 +2,14 @@ package vmft.host.volume;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import vmft.core.DurableFile;
+import vmft.core.Subprocess;
 
 /**
  * Gives the new volume of a guest with services its file system, so that the first boot need not.
@@ -40,32 +43,28 @@ public final class EmptyFileSystem {
 
   static void createIn(Path blank, Path mke2fs) throws IOException {
     long bytes = Files.size(blank);
-    Process process =
-        new ProcessBuilder(
-                mke2fs.toString(),
-                "-qF",
-                "-text4",
-                "-Tdefault", // the layout for small disks would not suit a disk that grows
-                "-b4096",
-                "-I256",
-                "-m0",
-                "-O" + FEATURES,
-                "-Elazy_journal_init=1,root_owner=0:0",
-                blank.toAbsolutePath().toString())
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .start();
+    List<String> command =
+        List.of(
+            mke2fs.toString(),
+            "-qF",
+            "-text4",
+            "-Tdefault", // the layout for small disks would not suit a disk that grows
+            "-b4096",
+            "-I256",
+            "-m0",
+            "-O" + FEATURES,
+            "-Elazy_journal_init=1,root_owner=0:0",
+            blank.toAbsolutePath().toString());
+    ProcessBuilder program =
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(Redirect.DISCARD);
     try {
-      process.getOutputStream().close();
-      if (process.waitFor() != 0) {
+      if (!new Subprocess(program).run().succeeded()) {
         DurableFile.resize(blank, 0);
         DurableFile.resize(blank, bytes);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while creating a file system");
-    } finally {
-      process.destroyForcibly();
     }
   }
 }

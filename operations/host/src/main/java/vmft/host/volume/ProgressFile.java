@@ -170,7 +170,7 @@ public final class ProgressFile implements AutoCloseable {
     }
     ByteBuffer line = ByteBuffer.wrap(line(written, imageBytes, revision));
     while (line.hasRemaining()) {
-      var unused = file.write(line, line.position());
+      var _ = file.write(line, line.position());
     }
     if (sync || first) {
       file.force(false);

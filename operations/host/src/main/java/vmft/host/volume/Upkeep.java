@@ -125,7 +125,7 @@ public final class Upkeep implements AutoCloseable {
           // the next turn begins anew
         }
         repairs.report(image);
-        var unused = news.tryAcquire(RETRY_SECONDS, TimeUnit.SECONDS);
+        var _ = news.tryAcquire(RETRY_SECONDS, TimeUnit.SECONDS);
       }
     } catch (InterruptedException e) {
       // the process ends

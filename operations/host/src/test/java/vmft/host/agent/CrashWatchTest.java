@@ -34,7 +34,7 @@ class CrashWatchTest {
     public static void main(String[] arguments) throws IOException {
       String note = new CrashWatch(Path.of(""), Optional.empty()).begin("a").orElse("");
       System.out.println(WindowRules.obstacle().orElse(WITH_WINDOWS) + note);
-      var unused = System.in.read();
+      var _ = System.in.read();
     }
   }
 

@@ -158,7 +158,7 @@ class LyingPageCacheTest {
     String digest = HexFormat.of().formatHex(Sha256.create().digest(data));
     GuestFile wanted = new GuestFile(Path.of("Image"), digest, 0, data.length);
     GuestCache shelf = new GuestCache(disk.folder(), Long.MAX_VALUE, () -> Long.MAX_VALUE);
-    var unused = shelf.get(wanted, out -> out.write(data));
+    var _ = shelf.get(wanted, out -> out.write(data));
     loseBlock();
 
     assertDiskHasTheData(shelf.get(wanted, out -> out.write(data)));

@@ -90,7 +90,7 @@ public final class EnvFile {
       variables.values().apply(name.group(1)).ifPresent(value -> found.put(name.group(1), value));
     } else if (text.charAt(at) == '"' || text.charAt(at) == '\'') {
       found.put(name.group(1), quoted(text.charAt(at++)));
-      var unused =
+      var _ =
           skip(NOTHING)
               .orElseThrow(() ->
                   new IllegalArgumentException(

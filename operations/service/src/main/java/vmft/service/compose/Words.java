@@ -31,7 +31,7 @@ final class Words {
         quote = 0;
       } else if (quote == 0 && (next == '"' || next == '\'')) {
         quote = next;
-        var unused = result.word();
+        var _ = result.word();
       } else if (quote == 0 && " \t\r\n".indexOf(next) >= 0) {
         result.endWord();
       } else if (quote == 0

@@ -1,14 +1,14 @@
 package vmft.service.guest;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.Subprocess;
 import vmft.core.VmftException;
 import vmft.service.Processor;
 
@@ -54,15 +54,12 @@ public record DebianParts(Path runtime, Optional<Path> layer) {
     }
     List<String> line = new ArrayList<>(List.of(Path.of(home, "vmft").toString(), "image"));
     line.addAll(options);
-    Process launcher =
-        new ProcessBuilder(line).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-    launcher.getOutputStream().close();
-    List<Path> paths =
-        new String(launcher.getInputStream().readAllBytes(), UTF_8).lines().map(Path::of).toList();
-    if (launcher.waitFor() != 0) {
-      throw new Explained(launcher.exitValue());
+    Subprocess.Outcome launcher =
+        new Subprocess(new ProcessBuilder(line).redirectError(Redirect.INHERIT)).run();
+    if (!launcher.succeeded()) {
+      throw new Explained(launcher.exitCode());
     }
-    return paths;
+    return launcher.text().lines().map(Path::of).toList();
   }
 
   /** The launcher has failed, and has said why. */

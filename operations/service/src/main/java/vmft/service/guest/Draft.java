@@ -86,7 +86,7 @@ public final class Draft {
 
   /** Refuses a draft that has only what a running guest keeps, and so cannot become a new guest. */
   public void requireImage() {
-    var unused = runtime();
+    var _ = runtime();
   }
 
   RuntimeFolder runtime() {

@@ -3,19 +3,19 @@ package vmft.service.image;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
-import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 import tools.jackson.databind.node.ObjectNode;
+import vmft.core.Subprocess;
 import vmft.core.UserFolders;
 import vmft.json.Json;
 
@@ -31,7 +31,7 @@ final class DockerLogins {
   private static final String FILE = "config.json";
 
   /** Timeout for the helper, which may ask for the password of a keyring. */
-  private static final long HELPER_TIMEOUT_SECONDS = 60;
+  private static final Duration HELPER_TIMEOUT = Duration.ofMinutes(1);
 
   private static final int MAX_ANSWER_BYTES = 1 << 16;
 
@@ -98,18 +98,18 @@ final class DockerLogins {
     ProcessBuilder program =
         new ProcessBuilder("/usr/bin/env", helper, "get"); // with the tool's PATH
     program.environment().putAll(environment);
-    Process process = program.redirectError(Redirect.DISCARD).start();
+    Subprocess.Outcome answer =
+        new Subprocess(program.redirectError(Redirect.DISCARD))
+            .within(HELPER_TIMEOUT)
+            .keeping(MAX_ANSWER_BYTES)
+            .reading(server.getBytes(UTF_8))
+            .run();
     try {
-      try (OutputStream question = process.getOutputStream()) {
-        question.write(server.getBytes(UTF_8));
-      }
-      return process.waitFor(HELPER_TIMEOUT_SECONDS, TimeUnit.SECONDS) && process.exitValue() == 0
-          ? Json.parse(process.getInputStream().readNBytes(MAX_ANSWER_BYTES), JsonNode.class)
+      return answer.succeeded()
+          ? Json.parse(answer.output(), JsonNode.class)
           : MissingNode.getInstance();
-    } catch (IOException e) {
+    } catch (IOException _) {
       return MissingNode.getInstance();
-    } finally {
-      process.destroyForcibly();
     }
   }
 

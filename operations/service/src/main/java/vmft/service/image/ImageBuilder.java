@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,6 +18,7 @@ import java.util.stream.Stream;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.FileProblem;
+import vmft.core.Subprocess;
 import vmft.core.VmftException;
 import vmft.service.Names;
 import vmft.service.Processor;
@@ -208,9 +208,10 @@ public record ImageBuilder(
   }
 
   private boolean hasBuildx(Path docker) throws IOException, InterruptedException {
-    try (InputStream help = start(docker, List.of("build", "--help")).getInputStream()) {
-      return new String(help.readAllBytes(), UTF_8).contains("--load");
-    }
+    return new Subprocess(program(docker, List.of("build", "--help")))
+        .run()
+        .text()
+        .contains("--load");
   }
 
   /** Docker prefers the base images that it has; the others are told to when all attempts fail. */
@@ -241,16 +242,16 @@ public record ImageBuilder(
     }
   }
 
-  private Process start(Path tool, List<String> arguments)
+  private ProcessBuilder program(Path tool, List<String> arguments)
       throws IOException, InterruptedException {
     ProcessBuilder program =
         new ProcessBuilder(ToolSettings.commandLine(environment, tool, arguments));
     program.environment().putAll(environment);
     ToolSettings.resolveShortNames(program.environment(), work);
     if (!tool.endsWith("docker") && arguments.get(0).equals("build")) {
-      var unused = DockerLogins.passOn(program.environment(), Optional.empty(), work);
+      var _ = DockerLogins.passOn(program.environment(), Optional.empty(), work);
     }
-    return program.redirectErrorStream(true).start();
+    return program.redirectErrorStream(true);
   }
 
   private Path saved(Path tool, String id) throws IOException, InterruptedException {
@@ -276,7 +277,7 @@ public record ImageBuilder(
    */
   private Outcome run(Path tool, List<String> arguments) throws IOException, InterruptedException {
     boolean triesRiscV = arguments.contains("--platform=" + Processor.RISCV64.platform());
-    Process process = start(tool, arguments);
+    Process process = program(tool, arguments).start();
     try {
       process.getOutputStream().close();
       Set<Symptom> symptoms = EnumSet.noneOf(Symptom.class);
