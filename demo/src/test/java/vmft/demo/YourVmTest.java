@@ -50,6 +50,12 @@ class YourVmTest {
 
   @Test
   @Tag("campaign")
+  void newDriveOfCloudInitGivesALogin() throws Exception {
+    followWithDisk("scsi", List.of(RESOURCES.resolve("cloud-init.md")));
+  }
+
+  @Test
+  @Tag("campaign")
   void largeMachineGetsABackupAndTakesOver() throws Exception {
     String commands =
         """
