@@ -3,6 +3,7 @@ package vmft;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -33,6 +34,7 @@ import vmft.host.records.Fleet;
 import vmft.host.records.Inventory;
 import vmft.host.records.MachineRecord;
 import vmft.host.records.MachineState;
+import vmft.tas.raft.TermTable;
 
 /**
  * Rules for dependencies. They are tested here because this module depends on all others.
@@ -177,18 +179,20 @@ final class ArchitectureTest {
           .should()
           .dependOnClassesThat(
               resideInAnyPackage(
-                  "vmft.linux",
-                  "vmft.channel.netty..",
-                  "vmft.net.netty..",
-                  "vmft.net.gateway..",
-                  "vmft.net.tap..",
-                  "vmft.console.netty..",
-                  "vmft.riscv64.unicorn..",
-                  "vmft.engine.jit..",
-                  "vmft.riscv64.jit..",
-                  "vmft.amd64.jit..",
-                  "vmft.replica.runtime..",
-                  "vmft.tas.raft.."));
+                      "vmft.linux",
+                      "vmft.channel.netty..",
+                      "vmft.net.netty..",
+                      "vmft.net.gateway..",
+                      "vmft.net.tap..",
+                      "vmft.console.netty..",
+                      "vmft.riscv64.unicorn..",
+                      "vmft.engine.jit..",
+                      "vmft.riscv64.jit..",
+                      "vmft.amd64.jit..",
+                      "vmft.replica.runtime..",
+                      "vmft.tas.raft..")
+                  // It decides who wins, so the simulator runs it.
+                  .and(not(equivalentTo(TermTable.class))));
 
   @ArchTest
   static final ArchRule onlyUnicornUsesJna =

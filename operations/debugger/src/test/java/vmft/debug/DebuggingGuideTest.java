@@ -21,6 +21,7 @@ class DebuggingGuideTest {
   private static final Path GUIDE = Path.of("../../docs/tutorials/FIND_A_BUG.md");
   private static final String PROMPT = "    (gdb) ";
   private static final int MAX_RUNS = 100;
+  private static final int MAX_LOOKS = 20;
 
   /**
    * The time after which the guest counts as hung. It is enough for twenty jobs of a millisecond,
@@ -41,15 +42,16 @@ class DebuggingGuideTest {
             .filter(command -> !command.startsWith("target remote"))
             .toList();
     assertThat(commands).hasSizeBetween(1, 9);
-    String output;
     // A few runs lose their wakeup right after note_idle; on a busy host, some are only slow.
-    do {
+    List<String> shown =
+        List.of(
+            "wait_for_job () at wakeup/wakeup.c", "$1 = true", "is in note_idle (wakeup/wakeup.c");
+    String output = "";
+    for (int left = MAX_LOOKS; left > 0 && !shown.stream().allMatch(output::contains); left--) {
       output = Gdb.look(TestGuests.path("wakeup"), hungRun(), commands);
-    } while (output.contains("is in wait_for_job") || output.contains("$1 = false"));
-    assertThat(output)
-        .contains("wait_for_job () at wakeup/wakeup.c")
-        .contains("$1 = true")
-        .contains("is in note_idle (wakeup/wakeup.c");
+    }
+
+    assertThat(output).contains(shown);
   }
 
   private Path hungRun() throws IOException {
