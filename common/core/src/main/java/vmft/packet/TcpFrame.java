@@ -71,7 +71,7 @@ public record TcpFrame(
     return bytes[network] >> 4 == 6;
   }
 
-  int payloadBytes() {
+  public int payloadBytes() {
     return end - payload;
   }
 

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
@@ -18,8 +19,9 @@ import vmft.packet.TcpSegment;
 
 /**
  * Lets new clients wait while a guest boots. Its kernel has a network before its services listen,
- * and would refuse them, so this drops those refusals. It also repeats the clients' SYNs, because
- * they themselves soon wait for 8 s and more between two. Thread-safe.
+ * and would refuse them, so this drops those refusals. It also repeats a client's SYN and its first
+ * data until the guest takes them. A cold server's queue overflows when all waiting clients come at
+ * once, and by then they wait for 8 s and more between two attempts. Thread-safe.
  */
 public final class BootHold {
   /** About as long as a Linux client repeats its SYN. */
@@ -28,23 +30,40 @@ public final class BootHold {
   /** The interval between two calls of {@link #takeRepetitions}. */
   public static final Duration TICK = Duration.ofMillis(200);
 
+  /**
+   * The time for an answer at a port that listens. Two answers to one SYN can reset its connection.
+   */
+  static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
+
   private static final int MAX_WAITING = 4096;
 
-  /** The SYNs of one tick, once their port listens. Small servers queue no more. */
+  /** The frames of one tick, once their port listens. Small servers queue no more. */
   private static final int BURST = 8;
 
   /** A scan must not keep the guest from booting. */
   private static final int MAX_PER_TICK = 4 * BURST;
 
+  /** The largest frame that is kept. */
+  private static final int MAX_FRAME_BYTES = 4096;
+
   private static final int SEQUENCE_OFFSET = 4;
   private static final int ACKNOWLEDGED_OFFSET = 8;
   private static final int FLAGS = TcpSegment.SYN | TcpSegment.RST | Segment.ACK;
 
-  /** A client's attempt to connect. */
-  private record Attempt(int port, int clientPort, int sequence) {}
+  /** The ports of a connection. If two clients have the same, one misses its repetitions. */
+  private record Ends(int port, int clientPort) {}
+
+  /** A frame, and when the guest has last got it. */
+  private record Sent(byte[] frame, boolean isSyn, long nanos) {}
 
   private final LongSupplier nanos;
-  private final SequencedMap<Attempt, byte[]> waiting = new LinkedHashMap<>();
+
+  /** The frames that the guest has not answered, in the order of their turns. */
+  private final SequencedMap<Ends, Sent> waiting = new LinkedHashMap<>();
+
+  /** The number of the client's first byte, where the guest has answered only its SYN. */
+  private final SequencedMap<Ends, Integer> opening = new LinkedHashMap<>();
+
   private final Set<Integer> listening = new HashSet<>();
   private volatile long end;
 
@@ -66,15 +85,20 @@ public final class BootHold {
   /** Learns from a frame for the guest. */
   public void toGuest(byte[] frame) {
     if (holds()) {
-      TcpFrame.parse(frame).filter(it -> flagsOf(it) == TcpSegment.SYN).ifPresent(this::keep);
+      TcpFrame.parse(frame).ifPresent(this::keep);
     }
   }
 
-  private synchronized void keep(TcpFrame syn) {
-    if (waiting.size() < MAX_WAITING) {
-      waiting.put(
-          new Attempt(portAt(syn, 2), portAt(syn, 0), intAt(syn, SEQUENCE_OFFSET)),
-          syn.bytes().clone());
+  private synchronized void keep(TcpFrame frame) {
+    Ends ends = new Ends(portAt(frame, 2), portAt(frame, 0));
+    boolean isFirstData =
+        flagsOf(frame) == Segment.ACK
+            && frame.payloadBytes() > 0
+            && Objects.equals(opening.get(ends), intAt(frame, SEQUENCE_OFFSET));
+    if ((flagsOf(frame) == TcpSegment.SYN || isFirstData)
+        && frame.bytes().length <= MAX_FRAME_BYTES
+        && waiting.size() < MAX_WAITING) {
+      waiting.put(ends, new Sent(frame.bytes().clone(), !isFirstData, nanos.getAsLong()));
     }
   }
 
@@ -90,32 +114,48 @@ public final class BootHold {
     if (tcp.isEmpty()) {
       return isUnreachable(frame);
     }
-    int flags = flagsOf(tcp.get());
-    if (flags == (TcpSegment.SYN | Segment.ACK)) {
-      onAccepted(tcp.get());
+    if ((flagsOf(tcp.get()) & TcpSegment.RST) != 0 && intAt(tcp.get(), SEQUENCE_OFFSET) == 0) {
+      return true;
     }
-    return (flags & TcpSegment.RST) != 0 && intAt(tcp.get(), SEQUENCE_OFFSET) == 0;
+    onAnswer(tcp.get());
+    return false;
   }
 
-  private synchronized void onAccepted(TcpFrame answer) {
-    int port = portAt(answer, 0);
-    listening.add(port);
-    waiting.remove(new Attempt(port, portAt(answer, 2), intAt(answer, ACKNOWLEDGED_OFFSET) - 1));
+  private synchronized void onAnswer(TcpFrame answer) {
+    Ends ends = new Ends(portAt(answer, 0), portAt(answer, 2));
+    if (flagsOf(answer) != (TcpSegment.SYN | Segment.ACK)) {
+      opening.remove(ends);
+      waiting.remove(ends);
+      return;
+    }
+    listening.add(ends.port);
+    // The guest repeats this answer while its queue has no room for the connection.
+    waiting.computeIfPresent(ends, (_, sent) -> sent.isSyn ? null : sent);
+    opening.put(ends, intAt(answer, ACKNOWLEDGED_OFFSET));
+    if (opening.size() > MAX_WAITING) {
+      opening.pollFirstEntry();
+    }
   }
 
-  /** The SYNs that the guest should get again now: one for a port until it listens, then more. */
+  /** The frames that the guest should get again now: one for a port until it listens, then more. */
   public synchronized List<byte[]> takeRepetitions() {
     if (!holds()) {
       waiting.clear();
+      opening.clear();
     }
+    long now = nanos.getAsLong();
     List<byte[]> frames = new ArrayList<>();
     Map<Integer, Integer> counts = new HashMap<>();
-    for (Attempt attempt : List.copyOf(waiting.keySet())) {
-      boolean listens = listening.contains(attempt.port);
+    for (Ends ends : List.copyOf(waiting.keySet())) {
+      boolean listens = listening.contains(ends.port);
+      Sent last = waiting.get(ends);
       if (frames.size() < MAX_PER_TICK
-          && counts.merge(attempt.port, 1, Integer::sum) <= (listens ? BURST : 1)) {
-        // After this repetition, a client that is still unanswered relies on its own.
-        frames.add((listens ? waiting.remove(attempt) : waiting.get(attempt)).clone());
+          && (!listens || now - last.nanos >= ANSWER_TIMEOUT.toNanos())
+          && counts.merge(ends.port, 1, Integer::sum) <= (listens ? BURST : 1)) {
+        frames.add(last.frame.clone());
+        if (listens) {
+          waiting.putLast(ends, new Sent(last.frame, last.isSyn, now));
+        }
       }
     }
     return frames;
@@ -125,14 +165,17 @@ public final class BootHold {
   private static boolean isUnreachable(byte[] frame) {
     ByteBuffer ip =
         ByteBuffer.wrap(frame).position(Math.min(frame.length, EthernetFrame.HEADER_BYTES)).slice();
-    if (Flow.isIpv4(frame)) { // ICMP, host unreachable, about TCP
-      return ip.remaining() >= 48 && ip.get(9) == 1 && ip.getShort(20) == 0x0301 && ip.get(37) == 6;
+    if (Flow.isIpv4(frame)) { // ICMP, network or host unreachable, about TCP
+      return ip.remaining() >= 48
+          && ip.get(9) == 1
+          && (ip.getShort(20) == 0x0300 || ip.getShort(20) == 0x0301)
+          && ip.get(37) == 6;
     }
-    // ICMPv6, address unreachable, about TCP
+    // ICMPv6, no route or address unreachable, about TCP
     return ip.remaining() >= 88
         && ip.get(0) >> 4 == 6
         && ip.get(6) == 58
-        && ip.getShort(40) == 0x0103
+        && (ip.getShort(40) == 0x0100 || ip.getShort(40) == 0x0103)
         && ip.get(54) == 6;
   }
 

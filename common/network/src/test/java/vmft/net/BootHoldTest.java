@@ -5,6 +5,7 @@ import static vmft.packet.TcpSegment.RST;
 import static vmft.packet.TcpSegment.SYN;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import vmft.packet.Ipv4Packet;
 import vmft.packet.MacAddress;
@@ -23,6 +24,7 @@ class BootHoldTest {
     hold.begin();
     assertThat(hold.drops(refusal)).isTrue();
     assertThat(hold.drops(tcp(PORT, 2000, 99, 0, RST))).as("an old connection's").isFalse();
+    assertThat(hold.drops(unreachable(0))).as("network").isTrue();
     assertThat(hold.drops(unreachable(1))).as("host").isTrue();
     assertThat(hold.drops(unreachable(4))).as("too large").isFalse();
     assertThat(hold.drops(new byte[3])).isFalse();
@@ -41,19 +43,49 @@ class BootHoldTest {
     assertThat(hold.takeRepetitions()).containsExactly(syn(1));
 
     assertThat(hold.drops(tcp(PORT, 1, 5, 8, SYN | Segment.ACK))).isFalse();
-    assertThat(hold.takeRepetitions()).hasSize(8).startsWith(syn(2));
+    assertThat(afterTimeout()).hasSize(8).startsWith(syn(2));
     assertThat(hold.takeRepetitions()).containsExactly(syn(10));
     assertThat(hold.takeRepetitions()).isEmpty();
+    assertThat(afterTimeout()).hasSize(8).startsWith(syn(2));
+
+    now += BootHold.LIMIT.toNanos();
+    assertThat(hold.takeRepetitions()).isEmpty();
+  }
+
+  @Test
+  void firstDataIsRepeatedUntilTheServersQueueHasTakenItsConnection() {
+    byte[] welcome = tcp(PORT, 1, 5, 8, SYN | Segment.ACK);
+    byte[] request = tcp(1, PORT, 8, 6, Segment.ACK, (byte) 'G');
+    hold.begin();
+    hold.toGuest(syn(1));
+    assertThat(hold.drops(welcome)).isFalse();
+    hold.toGuest(tcp(1, PORT, 8, 6, Segment.ACK));
+    assertThat(afterTimeout()).as("the guest need not answer that").isEmpty();
+
+    hold.toGuest(request);
+    assertThat(hold.drops(welcome)).isFalse();
+    assertThat(afterTimeout()).containsExactly(request);
+
+    assertThat(hold.drops(tcp(PORT, 1, 6, 9, Segment.ACK))).isFalse();
+    hold.toGuest(request);
+    assertThat(afterTimeout()).isEmpty();
+  }
+
+  private List<byte[]> afterTimeout() {
+    now += BootHold.ANSWER_TIMEOUT.toNanos();
+    return hold.takeRepetitions();
   }
 
   private static byte[] syn(int clientPort) {
     return tcp(clientPort, PORT, 7, 0, SYN);
   }
 
-  private static byte[] tcp(int from, int to, int sequence, int acknowledged, int flags) {
-    ByteBuffer header = ByteBuffer.allocate(20).putShort((short) from).putShort((short) to);
+  private static byte[] tcp(
+      int from, int to, int sequence, int acknowledged, int flags, byte... data) {
+    ByteBuffer header =
+        ByteBuffer.allocate(20 + data.length).putShort((short) from).putShort((short) to);
     header.putInt(sequence).putInt(acknowledged).put((byte) (5 << 4)).put((byte) flags);
-    return frame(Ipv4Packet.TCP, header.array());
+    return frame(Ipv4Packet.TCP, header.put(20, data).array());
   }
 
   private static byte[] unreachable(int code) {

@@ -146,7 +146,8 @@ final class ManagedReplica implements ProtectedRun.Role, ReplicaLifecycle.Loader
   @Override
   public void reportBootsTo(Runnable listener) {
     prepared.machine().onBoot(listener);
-    if (lifecycle.holder().booted()) {
+    // After a recovery, all waiting clients come at once, and overflow the queue of a cold server.
+    if (lifecycle.holder().booted() || recovered.isPresent()) {
       listener.run();
     }
   }
