@@ -107,7 +107,7 @@ record WebServerCost(CostBenchmark cost, Lineup lineup, String contender) {
             List.of(
                 "web",
                 "--copy=" + pages + ":/www",
-                "--volume=/data:32M",
+                "--volume=/data:256M",
                 "--publish=" + port + ":80"));
     words.addAll(durable ? List.of("--durable") : List.of());
     return cost.withArchitecture(Programs.concat(words, "--", "httpd", "-f", "-h", "/www"));
