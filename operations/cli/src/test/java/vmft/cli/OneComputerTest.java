@@ -103,8 +103,8 @@ class OneComputerTest {
 
     computer.run(0, "stop web --power-off");
     computer
-        .start("run " + service + " --volume /volume:64M -- true")
-        .awaitMessage("write --volume /data:64M")
+        .start("run " + service + " --volume /volume:288M -- true")
+        .awaitMessage("write --volume /data:288M")
         .awaitExit(2);
     computer.run(3, "run " + service + " -- sh -c", "echo alone >>/data/log; exit 3");
     computer.run(0, "start web");
