@@ -32,7 +32,7 @@ public final class Subprocess {
    *
    * @param output the start of what it has printed
    */
-  public record Outcome(int exitCode, byte[] output) {
+  public record Outcome(int exitCode, boolean timedOut, byte[] output) {
     public boolean succeeded() {
       return exitCode == 0;
     }
@@ -144,7 +144,8 @@ public final class Subprocess {
         Daemon.start("input", () -> feed(process));
       }
       byte[] output = reader.read(process);
-      return new Outcome(process.waitFor(), output);
+      int exitCode = process.waitFor();
+      return new Outcome(exitCode, end.isCompletedExceptionally(), output);
     } finally {
       end.complete(null);
       kill(process);

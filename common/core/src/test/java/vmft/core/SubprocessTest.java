@@ -35,6 +35,8 @@ class SubprocessTest {
     Outcome late = shell("sleep 1000; true").within(Duration.ofMillis(200)).run();
 
     assertThat(late.exitCode()).isEqualTo(Subprocess.KILLED);
+    assertThat(late.timedOut()).isTrue();
+    assertThat(shell("kill -KILL $$").within(Duration.ofHours(1)).run().timedOut()).isFalse();
   }
 
   @Test

@@ -66,15 +66,15 @@ public final class Notifier implements Consumer<MachineEvent>, AutoCloseable {
                   "VMFT_EVENT", event.kind().toString(),
                   "VMFT_MACHINE", event.machine(),
                   "VMFT_TEXT", event.text()));
-      int exitCode = new Subprocess(shell).within(patience).run().exitCode();
-      if (exitCode == Subprocess.KILLED) {
+      Subprocess.Outcome outcome = new Subprocess(shell).within(patience).run();
+      if (outcome.timedOut()) {
         notes.accept(
             "--on-event: the command was killed, because it took more than %d s for: %s"
                 .formatted(patience.toSeconds(), event.text()));
-      } else if (exitCode != 0) {
+      } else if (!outcome.succeeded()) {
         notes.accept(
             "--on-event: the command failed with exit code %d for: %s"
-                .formatted(exitCode, event.text()));
+                .formatted(outcome.exitCode(), event.text()));
       }
     } catch (IOException e) {
       notes.accept("--on-event: cannot run a shell: " + e.getMessage());

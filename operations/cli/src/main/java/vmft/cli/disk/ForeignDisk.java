@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
@@ -106,6 +107,12 @@ record ForeignDisk(Path file, String format, Optional<Drive.Range> slice) {
   /** The field of a sparse VMDK's header that is 0 if the file only lists others. */
   private static final int CAPACITY = 12;
 
+  // Further fields of that header, and its flag for compressed grains
+  private static final int VMDK_FLAGS = 8;
+  private static final int GRAIN_SECTORS = 20;
+  private static final int OVERHEAD_SECTORS = 64;
+  private static final int COMPRESSED_GRAINS = 1 << 16;
+
   ForeignDisk(Path file, String format) {
     this(file, format, Optional.empty());
   }
@@ -199,6 +206,7 @@ record ForeignDisk(Path file, String format, Optional<Drive.Range> slice) {
           "its data lies in another file; if you trust it, make one file of both with qemu-img convert");
     } else if (format.equals("vmdk") && start.startsWith(SPARSE_VMDK)) {
       requireOwnData(file, start);
+      requireWholeGrains(file, start, slice.map(Drive.Range::bytes).orElse(Files.size(file)));
     } else if (format.equals("vmdk")) {
       requireUnpacked();
       if (start.length() > MAX_DESCRIPTOR_BYTES) {
@@ -206,7 +214,9 @@ record ForeignDisk(Path file, String format, Optional<Drive.Range> slice) {
       }
       for (MatchResult extent : EXTENT.matcher(start).results().toList()) {
         Path part = neighbour(new String(extent.group(1).getBytes(ISO_8859_1), UTF_8));
-        requireOwnData(part, start(part, CAPACITY + Long.BYTES));
+        String partStart = start(part, DiskConfig.SECTOR_BYTES);
+        requireOwnData(part, partStart);
+        requireWholeGrains(part, partStart, Files.size(part));
       }
       // QEMU would read zeros beyond the end of such a file.
       for (MatchResult extent : FLAT_EXTENT.matcher(start).results().toList()) {
@@ -232,6 +242,24 @@ record ForeignDisk(Path file, String format, Optional<Drive.Range> slice) {
       throw refusal(
           "%s has no data of its own; convert the disk with qemu-img if you trust it"
               .formatted(part.getFileName()));
+    }
+  }
+
+  /**
+   * Refuses a sparse VMDK that ends inside a grain. qemu-img's check misses that, and reads zeros.
+   */
+  private void requireWholeGrains(Path part, String start, long bytes) {
+    if (!start.startsWith(SPARSE_VMDK) || start.length() < OVERHEAD_SECTORS + Long.BYTES) {
+      return;
+    }
+    ByteBuffer header = ISO_8859_1.encode(start).order(ByteOrder.LITTLE_ENDIAN);
+    long grain = header.getLong(GRAIN_SECTORS) * DiskConfig.SECTOR_BYTES;
+    long data = bytes - header.getLong(OVERHEAD_SECTORS) * DiskConfig.SECTOR_BYTES;
+    if ((header.getInt(VMDK_FLAGS) & COMPRESSED_GRAINS) == 0
+        && grain > 0
+        && data > 0
+        && data % grain != 0) {
+      throw refusal("it is cut short in %s; copy that again".formatted(part.getFileName()));
     }
   }
 
