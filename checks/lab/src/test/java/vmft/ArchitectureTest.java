@@ -220,6 +220,7 @@ final class ArchitectureTest {
           .resideOutsideOfPackages(
               "vmft.channel.netty..",
               "vmft.net.netty..",
+              "vmft.net.gateway", // only the codec of DNS
               "vmft.console.netty..",
               "vmft.nbd..netty..",
               "vmft.watch.netty..",

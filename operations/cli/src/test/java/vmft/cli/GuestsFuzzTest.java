@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.channel.HostAndPort;
 import vmft.cli.qemu.QemuTranslation;
@@ -61,6 +62,7 @@ import vmft.watch.netty.WebServer;
  * hosts, offers of other hosts, and HTTP requests. No fuzzed name is ever looked up, connected to
  * or opened.
  */
+@Tag("slow")
 final class GuestsFuzzTest implements FuzzTarget {
   private static final MachineConfig CONFIG = MachineConfig.DEFAULT.withMemoryMiB(8).withHarts(2);
 
@@ -217,6 +219,9 @@ final class GuestsFuzzTest implements FuzzTarget {
   }
 
   private void request(byte[] head) throws IOException {
+    if (new String(head, UTF_8).matches("[\\r\\n]*")) {
+      return; // empty lines may precede a request (RFC 9112, 2.2)
+    }
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), web.port())) {
       socket.setSoLinger(true, 0); // or a campaign would run out of ports
       byte[] request = Arrays.copyOf(head, Math.min(head.length, 8000) + 4);

@@ -1,11 +1,21 @@
 package vmft.net.gateway;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
-import java.io.ByteArrayOutputStream;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.dns.DefaultDnsQuestion;
+import io.netty.handler.codec.dns.DefaultDnsRawRecord;
+import io.netty.handler.codec.dns.DnsQuestion;
+import io.netty.handler.codec.dns.DnsRawRecord;
+import io.netty.handler.codec.dns.DnsRecord;
+import io.netty.handler.codec.dns.DnsRecordDecoder;
+import io.netty.handler.codec.dns.DnsRecordEncoder;
+import io.netty.handler.codec.dns.DnsRecordType;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
@@ -27,13 +37,6 @@ record DnsQuery(byte[] bytes) {
   private static final int FORMAT_ERROR = 1;
   private static final int SERVER_FAILURE = 2;
   private static final int NO_SUCH_NAME = 3;
-  private static final int A = 1;
-  private static final int AAAA = 28;
-  private static final int POINTER = 0xc0;
-  private static final int TYPE_AND_CLASS_BYTES = 4;
-
-  /** Type, class, time to live and length. */
-  private static final int RECORD_HEADER_BYTES = 10;
 
   /** Every resolver takes an answer of this size. */
   private static final int MAX_ANSWER_BYTES = 512;
@@ -61,36 +64,26 @@ record DnsQuery(byte[] bytes) {
    * The same query in each domain; none unless it asks for the addresses of a name without dots.
    */
   List<DnsQuery> inDomains(List<String> domains) {
-    int end = bytes.length > HEADER_BYTES ? labelEnd() : 0;
-    if (end <= HEADER_BYTES + 1
-        || end + TYPE_AND_CLASS_BYTES >= bytes.length
-        || bytes[end] != 0
-        || (type() != A && type() != AAAA)) {
+    try {
+      ByteBuf in = bodyOf(bytes);
+      DnsQuestion question = DnsRecordDecoder.DEFAULT.decodeQuestion(in);
+      if (!question.name().matches("[\\w-]+\\.")
+          || !Set.of(DnsRecordType.A, DnsRecordType.AAAA).contains(question.type())) {
+        return List.of();
+      }
+      List<DnsQuery> queries = new ArrayList<>();
+      for (String domain : domains) {
+        if (domain.matches("[\\w-]{1,63}(\\.[\\w-]{1,63})*\\.?")) {
+          ByteBuf out = Unpooled.buffer().writeBytes(bytes, 0, HEADER_BYTES);
+          DnsRecordEncoder.DEFAULT.encodeQuestion(
+              new DefaultDnsQuestion(question.name() + domain, question.type()), out);
+          queries.add(new DnsQuery(ByteBufUtil.getBytes(out.writeBytes(in.duplicate()))));
+        }
+      }
+      return List.copyOf(queries);
+    } catch (Exception _) { // a damaged message; the codec declares no narrower type
       return List.of();
     }
-    return domains.stream()
-        .filter(it -> it.matches("[\\w-]{1,63}(\\.[\\w-]{1,63})*\\.?"))
-        .map(this::inDomain)
-        .toList();
-  }
-
-  private DnsQuery inDomain(String domain) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    out.write(bytes, 0, labelEnd());
-    for (String label : domain.split("\\.", 0)) {
-      out.write(label.length());
-      out.writeBytes(label.getBytes(US_ASCII));
-    }
-    out.write(bytes, labelEnd(), bytes.length - labelEnd());
-    return new DnsQuery(out.toByteArray());
-  }
-
-  private int labelEnd() {
-    return HEADER_BYTES + 1 + bytes[HEADER_BYTES];
-  }
-
-  private int type() {
-    return ByteBuffer.wrap(bytes).getShort(labelEnd() + 1);
   }
 
   /**
@@ -102,34 +95,35 @@ record DnsQuery(byte[] bytes) {
     if (codeOf(answer) != NO_ERROR) {
       return Optional.empty();
     }
-    ByteBuffer out = ByteBuffer.allocate(MAX_ANSWER_BYTES);
-    out.put(bytes, 0, FLAGS).putShort((short) RESPONSE).putShort((short) 1).position(HEADER_BYTES);
-    out.put(bytes, HEADER_BYTES, labelEnd() + 1 + TYPE_AND_CLASS_BYTES - HEADER_BYTES);
     try {
-      ByteBuffer in = ByteBuffer.wrap(answer);
-      int at = nameEnd(answer, HEADER_BYTES) + TYPE_AND_CLASS_BYTES;
-      for (int left = in.getShort(ANSWER_COUNT); left > 0; left--) {
-        at = nameEnd(answer, at);
-        int length =
-            RECORD_HEADER_BYTES
-                + Short.toUnsignedInt(in.getShort(at + RECORD_HEADER_BYTES - Short.BYTES));
-        if (in.getShort(at) == type() && Short.BYTES + length <= out.remaining()) {
-          out.put((byte) POINTER).put((byte) HEADER_BYTES).put(answer, at, length);
-          out.putShort(ANSWER_COUNT, (short) (out.getShort(ANSWER_COUNT) + 1));
+      DnsQuestion question = DnsRecordDecoder.DEFAULT.decodeQuestion(bodyOf(bytes));
+      ByteBuf out = Unpooled.buffer().writeBytes(bytes, 0, FLAGS).writeShort(RESPONSE);
+      out.writeShort(1).writeZero(HEADER_BYTES - ANSWER_COUNT);
+      DnsRecordEncoder.DEFAULT.encodeQuestion(question, out);
+      ByteBuf in = bodyOf(answer);
+      var _ = DnsRecordDecoder.DEFAULT.decodeQuestion(in);
+      for (int left = in.getUnsignedShort(ANSWER_COUNT); left > 0; left--) {
+        DnsRecord found = Objects.requireNonNull(DnsRecordDecoder.DEFAULT.decodeRecord(in));
+        if (found instanceof DnsRawRecord address && found.type().equals(question.type())) {
+          int before = out.writerIndex();
+          DnsRecordEncoder.DEFAULT.encodeRecord(
+              new DefaultDnsRawRecord(
+                  question.name(), found.type(), found.timeToLive(), address.content()),
+              out);
+          if (out.writerIndex() > MAX_ANSWER_BYTES) {
+            return Optional.of(ByteBufUtil.getBytes(out, 0, before));
+          }
+          out.setShort(ANSWER_COUNT, out.getShort(ANSWER_COUNT) + 1);
         }
-        at += length;
       }
-      return Optional.of(Arrays.copyOf(out.array(), out.position()));
-    } catch (IndexOutOfBoundsException e) {
+      return Optional.of(ByteBufUtil.getBytes(out));
+    } catch (Exception _) { // a damaged answer
       return Optional.empty();
     }
   }
 
-  private static int nameEnd(byte[] message, int start) {
-    int at = start;
-    while (message[at] > 0) {
-      at += 1 + message[at];
-    }
-    return at + (message[at] == 0 ? 1 : Short.BYTES);
+  /** A buffer on the heap, so that nothing needs a release. */
+  private static ByteBuf bodyOf(byte[] message) {
+    return Unpooled.wrappedBuffer(message).skipBytes(HEADER_BYTES);
   }
 }

@@ -2,19 +2,26 @@ package vmft.watch.netty;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.handler.codec.DelimiterBasedFrameDecoder;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.QueryStringDecoder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,12 +41,9 @@ public final class WebServer implements AutoCloseable {
   /** Browsers send less than one kilobyte, unless other servers on the host set cookies. */
   private static final int MAX_REQUEST_BYTES = 16 << 10;
 
-  private static final Pattern REQUEST =
-      Pattern.compile("(GET|HEAD) (/[^ ?]*)(\\?[^ ]*)? HTTP/1\\..*");
-
   /** Names that a foreign site cannot point at this host by DNS rebinding. */
   private static final Pattern LOCAL_HOST =
-      Pattern.compile("(?im)^host: *(localhost|127\\.[0-9.]+|\\[::1])(:\\d+)? *\\r?$");
+      Pattern.compile("(?i)(localhost|127\\.[0-9.]+|\\[::1])(:\\d+)?");
 
   private final EventLoopGroup thread = Sockets.thread("web");
   private final Channel listener;
@@ -58,14 +62,13 @@ public final class WebServer implements AutoCloseable {
                 thread,
                 newcomers,
                 entrance,
-                connection -> {
-                  connection
-                      .pipeline()
-                      .addLast(
-                          new DelimiterBasedFrameDecoder(
-                              MAX_REQUEST_BYTES, Unpooled.copiedBuffer("\r\n\r\n", UTF_8)),
-                          new Visitor());
-                }),
+                connection ->
+                    connection
+                        .pipeline()
+                        .addLast(
+                            new HttpServerCodec(
+                                new HttpDecoderConfig().setMaxHeaderSize(MAX_REQUEST_BYTES)),
+                            new Visitor())),
             address);
   }
 
@@ -94,36 +97,34 @@ public final class WebServer implements AutoCloseable {
     Sockets.stop(thread);
   }
 
-  private final class Visitor extends SimpleChannelInboundHandler<ByteBuf> {
+  private Page pageFor(HttpRequest request) {
+    if (request.decoderResult().isFailure() || !request.uri().startsWith("/")) {
+      return Page.text("400 Bad Request", "This server only answers HTTP, for a path.\n");
+    } else if (!Set.of(HttpMethod.GET, HttpMethod.HEAD).contains(request.method())) {
+      return Page.text("405 Method Not Allowed", "This server only answers GET.\n");
+    } else if (local && !LOCAL_HOST.matcher(request.headers().get("Host", "")).matches()) {
+      return Page.text("421 Misdirected Request", "Open this page as http://localhost:PORT.\n");
+    }
+    return pages.apply(new QueryStringDecoder(request.uri()).rawPath());
+  }
+
+  private final class Visitor extends SimpleChannelInboundHandler<HttpRequest> {
     @Override
-    protected void channelRead0(ChannelHandlerContext visitor, ByteBuf head) {
-      String request = head.toString(UTF_8);
-      Matcher line = REQUEST.matcher(request.lines().findFirst().orElse(""));
-      Page page;
-      if (!line.matches()) {
-        page = Page.text("405 Method Not Allowed", "This server only answers GET.\n");
-      } else if (local && !LOCAL_HOST.matcher(request).find()) {
-        page = Page.text("421 Misdirected Request", "Open this page as http://localhost:PORT.\n");
-      } else {
-        page = pages.apply(line.group(2));
-      }
-      byte[] text = page.text().getBytes(UTF_8);
-      String answer =
-          """
-          HTTP/1.1 %s\r
-          Content-Type: %s; charset=utf-8\r
-          Content-Length: %d\r
-          Cache-Control: no-store\r
-          X-Content-Type-Options: nosniff\r
-          Connection: close\r
-          \r
-          """
-              .formatted(page.status(), page.type(), text.length);
-      boolean onlyHead = line.matches() && line.group(1).equals("HEAD");
-      visitor
-          .writeAndFlush(
-              Unpooled.wrappedBuffer(answer.getBytes(UTF_8), onlyHead ? new byte[0] : text))
-          .addListener(ChannelFutureListener.CLOSE);
+    protected void channelRead0(ChannelHandlerContext visitor, HttpRequest request) {
+      Page page = pageFor(request);
+      FullHttpResponse answer =
+          new DefaultFullHttpResponse(
+              HttpVersion.HTTP_1_1,
+              HttpResponseStatus.parseLine(page.status()),
+              Unpooled.wrappedBuffer(page.text().getBytes(UTF_8)));
+      answer
+          .headers()
+          .set("Content-Type", page.type() + "; charset=utf-8")
+          .setInt("Content-Length", answer.content().readableBytes())
+          .set("Cache-Control", "no-store")
+          .set("X-Content-Type-Options", "nosniff")
+          .set("Connection", "close");
+      visitor.writeAndFlush(answer).addListener(ChannelFutureListener.CLOSE);
     }
 
     @Override

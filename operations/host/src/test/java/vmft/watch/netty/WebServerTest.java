@@ -15,6 +15,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import vmft.tls.TlsSettings;
 import vmft.watch.WatchPages.Page;
 
 @Timeout(120)
+@Tag("slow")
 class WebServerTest {
   @TempDir private Path folder;
 
@@ -48,10 +50,10 @@ class WebServerTest {
       String local = "\r\nHost: 127.0.0.1:" + server.port() + "\r\n\r\n";
       assertThat(send(server, "GET / HTTP/1.1" + local)).startsWith("HTTP/1.1 200 OK\r\n");
       assertThat(send(server, "POST / HTTP/1.1" + local)).startsWith("HTTP/1.1 405 ");
-      assertThat(send(server, "\r\n\r\n")).startsWith("HTTP/1.1 405 ");
+      assertThat(send(server, "hello\r\n\r\n")).startsWith("HTTP/1.1 400 ");
       assertThat(send(server, "GET / HTTP/1.1\r\nHost: rebound.example\r\n\r\n"))
           .startsWith("HTTP/1.1 421 ");
-      assertThat(send(server, "x".repeat(1 << 20))).isEmpty();
+      assertThat(send(server, "x".repeat(1 << 20))).matches("(?s)|HTTP/1.1 400 .*");
     }
   }
 
