@@ -20,6 +20,7 @@ LATE_C2+=" -XX:Tier4BackEdgeThreshold=400000"
 HOST_OPTIONS="$LATE_C2 -Xms48m -Xmn16m"
 
 run_java() {
+  [[ ${VMFT_TIME_FACTOR-1} == [1-9] ]] || fail 2 "VMFT_TIME_FACTOR: expected 1 to 9, found '$VMFT_TIME_FACTOR'; change or unset it"
   export_java_command "$@"
   name_tight_limits
   keep_accents

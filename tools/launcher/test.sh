@@ -3,7 +3,7 @@
 
 test_usage() {
   cat <<'TEXT'
-Usage: ./vmft test [MAVEN-OPTION]...               The quick tests of every module, with a real takeover. About 7 minutes.
+Usage: ./vmft test [MAVEN-OPTION]...               The quick tests of every module, with a real takeover. About 3 minutes.
        ./vmft test --lint                          Format, Error Prone, Javadoc, ShellCheck and Pyflakes.
        ./vmft test --slow [MAVEN-OPTION]...        Tests that take long, or need root or programs such as gdb.
        ./vmft test --end-to-end [MAVEN-OPTION]...  Tests with whole clusters, Linux guests and earlier releases.
@@ -60,6 +60,7 @@ test_end_to_end() {
   ensure_test_guest
   ensure_amd64_test_guest
   ensure_test_tools
+  choose_time_factor
   if (("$(id -u)" == 0)) && allows_namespaces && command -v pasta >/dev/null; then
     find_jdk || true # run_suite reports a missing one
     export TEST_JAVA_HOME=${JAVA_HOME-}
@@ -69,6 +70,15 @@ test_end_to_end() {
   run_suite end-to-end -Dgroups=end-to-end -Dtest.without=campaign "${options[@]}" \
     -Dsurefire.includes="$(classes_tagged end-to-end)" verify "$@"
   require_some_test "no end-to-end test matches '$*'; check the name, and that the test has that tag"
+}
+
+# Hosts get more time on a computer that is busy with other work; see vmft.core.TimeLimit. Work at a low priority does not count.
+choose_time_factor() {
+  [[ -z ${VMFT_TIME_FACTOR-} ]] || return 0
+  VMFT_TIME_FACTOR=$({ head -n 1 /proc/stat && sleep 2 && head -n 1 /proc/stat; } |
+    awk '{ busy = $2 + $4 - busy; all = $2 + $3 + $4 + $5 + $6 - all } END { print (busy > 0.75 * all ? 3 : busy > 0.4 * all ? 2 : 1) }')
+  export VMFT_TIME_FACTOR
+  ((VMFT_TIME_FACTOR == 1)) || say "this computer is busy, so the hosts of the tests get $VMFT_TIME_FACTOR times their usual time"
 }
 
 # classes_tagged TAG: separated by commas. Maven starts no JVM for a module without an included class; -Dtest overrides them.

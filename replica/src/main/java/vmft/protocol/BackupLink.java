@@ -12,6 +12,7 @@ import vmft.channel.Message.Members;
 import vmft.channel.Message.Welcome;
 import vmft.channel.Peer;
 import vmft.channel.ReplicaId;
+import vmft.core.TimeLimit;
 import vmft.engine.GuestClock;
 import vmft.log.EntryEncoder;
 import vmft.log.Invariants;
@@ -27,7 +28,7 @@ import vmft.protocol.FailureDetector.Suspicion;
  */
 final class BackupLink {
   /** The timeout of the pairing. A busy host needs far less to compare two configurations. */
-  private static final long PAIRING_TIMEOUT = TimeUnit.SECONDS.toNanos(30);
+  private static final long PAIRING_TIMEOUT = TimeLimit.ofSeconds(30).toNanos();
 
   /** Clients hardly notice a takeover that is this much longer. */
   private static final long MAX_LAG_TO_BEGIN = TimeUnit.MILLISECONDS.toNanos(100);
@@ -44,7 +45,7 @@ final class BackupLink {
   /**
    * The standstill from which a replay counts as stuck. A healthy backup waits less for its disk.
    */
-  private static final long MAX_STANDSTILL = TimeUnit.SECONDS.toNanos(10);
+  private static final long MAX_STANDSTILL = TimeLimit.ofSeconds(10).toNanos();
 
   /** A longer time between two turns means that this process itself stood still. */
   private static final long MAX_TURN = TimeUnit.MILLISECONDS.toNanos(100);

@@ -5,7 +5,6 @@ import static vmft.protocol.ReplicaState.PAIRING;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import vmft.channel.Heartbeat;
 import vmft.channel.Message;
@@ -16,6 +15,7 @@ import vmft.channel.Message.Rejoin;
 import vmft.channel.Peer;
 import vmft.channel.ReplicaId;
 import vmft.core.Term;
+import vmft.core.TimeLimit;
 import vmft.engine.GuestClock;
 import vmft.log.Invariants;
 import vmft.log.LogEntry;
@@ -37,7 +37,7 @@ import vmft.replay.Replayer;
  */
 public final class FollowerProtocol extends ReplicaProtocol {
   /** A live replica answers within milliseconds, unless its process or host stands still. */
-  private static final long JOIN_TIMEOUT = TimeUnit.SECONDS.toNanos(10);
+  private static final long JOIN_TIMEOUT = TimeLimit.ofSeconds(10).toNanos();
 
   final MachineIdentity own;
   final Consumer<LogEntry> trace;

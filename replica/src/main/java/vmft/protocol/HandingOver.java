@@ -2,15 +2,15 @@ package vmft.protocol;
 
 import static vmft.protocol.ReplicaState.HANDING_OVER;
 
-import java.util.concurrent.TimeUnit;
 import vmft.channel.Message.HandOver;
+import vmft.core.TimeLimit;
 
 /** The successor has the whole log and may take over. The guest is paused. */
 final class HandingOver extends WithBackup {
   /**
    * The timeout of a hand-over. A backup that is close behind needs far less to win the next term.
    */
-  static final long TIMEOUT = TimeUnit.SECONDS.toNanos(3);
+  static final long TIMEOUT = TimeLimit.ofSeconds(3).toNanos();
 
   static final String NOT_TAKEN_OVER = "the other replica has not taken over within 3 s";
 

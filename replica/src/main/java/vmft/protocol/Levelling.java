@@ -1,11 +1,11 @@
 package vmft.protocol;
 
-import java.util.concurrent.TimeUnit;
 import vmft.channel.Message;
 import vmft.channel.Message.Batch;
 import vmft.channel.Message.Refusal;
 import vmft.channel.Message.Rejoin;
 import vmft.channel.ReplicaId;
+import vmft.core.TimeLimit;
 import vmft.log.LogPosition;
 
 /**
@@ -18,7 +18,7 @@ abstract sealed class Levelling extends Receiving permits AwaitingHeir, Rejoinin
    * The timeout of each step. Clients wait meanwhile, and a backup that is alive needs a claim and
    * a connection.
    */
-  static final long TIMEOUT = TimeUnit.SECONDS.toNanos(3);
+  static final long TIMEOUT = TimeLimit.ofSeconds(3).toNanos();
 
   final ReplicaId channel;
 

@@ -1,12 +1,12 @@
 package vmft.protocol;
 
-import java.util.concurrent.TimeUnit;
 import vmft.channel.Message;
 import vmft.channel.Message.Hello;
 import vmft.channel.Message.Refusal;
 import vmft.channel.Message.Snapshot;
 import vmft.channel.Message.Welcome;
 import vmft.channel.Peer;
+import vmft.core.TimeLimit;
 import vmft.core.Version;
 import vmft.log.LogPosition;
 
@@ -20,7 +20,7 @@ final class Newcomer {
    * How long a new backup may lack something that it needs for a takeover. On a very busy host its
    * first question to the arbiter takes many seconds.
    */
-  private static final long JOIN_TIMEOUT = TimeUnit.SECONDS.toNanos(30);
+  private static final long JOIN_TIMEOUT = TimeLimit.ofSeconds(30).toNanos();
 
   final BackupLink backup;
   private final LiveProtocol live;

@@ -3,6 +3,7 @@ package vmft.protocol;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import vmft.core.TimeLimit;
 import vmft.packet.Contact;
 
 /**
@@ -40,7 +41,7 @@ record PlannedChange(Kind kind, BackupLink backup, String why, boolean servesNob
   /**
    * The timeout if the primary serves no client. It suffices to replay what fits into the buffers.
    */
-  private static final long LIMIT_IF_USELESS = TimeUnit.SECONDS.toNanos(30);
+  private static final long LIMIT_IF_USELESS = TimeLimit.ofSeconds(30).toNanos();
 
   /** The guest is paused while the backup replays the rest of the log. */
   private static final long MAX_LAG = TimeUnit.SECONDS.toNanos(1);

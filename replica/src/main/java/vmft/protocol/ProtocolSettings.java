@@ -1,6 +1,7 @@
 package vmft.protocol;
 
 import java.time.Duration;
+import vmft.core.TimeLimit;
 import vmft.replay.DigestSchedule;
 
 /**
@@ -98,7 +99,7 @@ public record ProtocolSettings(
   private static final int HEARTBEATS_PER_SHORT_LIMIT = 4;
   private static final long MAX_SIGNAL_MILLIS = 250;
   private static final long FIRST_SILENCE_MILLIS = 1_000;
-  private static final Duration START_GRACE = Duration.ofMillis(2_400);
+  private static final Duration START_GRACE = TimeLimit.ofMillis(2_400);
   private static final Duration BUSY_INTERVAL = Duration.ofMillis(1);
   private static final Duration FLUSH_INTERVAL = Duration.ofMillis(5);
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofMillis(25);
@@ -106,7 +107,7 @@ public record ProtocolSettings(
   private static final long MAX_UNACKNOWLEDGED_BYTES = 8L << 20;
   private static final long MAX_HELD_OUTPUT_BYTES = 16L << 20;
   private static final long MAX_WAITING_BYTES = 64L << 20;
-  private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration QUESTION_TIMEOUT = TimeLimit.ofSeconds(2);
   private static final Duration QUESTION_PAUSE = Duration.ofMillis(100);
   private static final Duration NETWORK_LIMIT = Duration.ofSeconds(2);
 

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import vmft.core.Daemon;
+import vmft.core.TimeLimit;
 
 /**
  * The connections to one server that have not sent a valid message yet. With TLS, such a message
@@ -33,7 +34,7 @@ public final class Newcomers {
   public static final int MAX = 500;
 
   /** Clients send their first message immediately. This allows for TLS between busy hosts. */
-  public static final Duration TIMEOUT = Duration.ofSeconds(10);
+  public static final Duration TIMEOUT = TimeLimit.ofSeconds(10);
 
   private static final int REPORTS_PER_MINUTE = 10;
 

@@ -11,6 +11,7 @@ import vmft.channel.HostAndPort;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.replica.Watchdog.Cure;
 import vmft.replica.runtime.RunningReplica;
@@ -48,7 +49,7 @@ final class BackupCommand extends Subcommand implements ProtectedRun.Role {
   private HostAndPort join;
 
   /** The machine runs already, so its replica answers at once or never. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration PATIENCE = TimeLimit.ofSeconds(5);
 
   @Override
   public Integer call() throws InterruptedException {

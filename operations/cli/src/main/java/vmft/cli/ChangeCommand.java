@@ -20,6 +20,7 @@ import vmft.control.ReplicaRequest.Kind;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.find.FoundMachine;
@@ -39,7 +40,7 @@ import vmft.run.Orders;
  */
 abstract class ChangeCommand extends Subcommand {
   /** Longer than the replica itself waits for the arbiter. */
-  private static final Duration PATIENCE = Duration.ofSeconds(15);
+  private static final Duration PATIENCE = TimeLimit.ofSeconds(15);
 
   private static final Duration TIME_TO_SAVE = Duration.ofHours(1);
 

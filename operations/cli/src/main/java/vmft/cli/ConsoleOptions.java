@@ -21,6 +21,7 @@ import vmft.core.Daemon;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.debug.ConsoleMonitor;
 import vmft.event.EventSink;
@@ -144,7 +145,7 @@ public final class ConsoleOptions {
       HostAndPort address)
       implements ReplicaConsole {
     /** How long a machine that has ended waits for a reader that pauses. */
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration PATIENCE = TimeLimit.ofSeconds(2);
 
     private static final Duration FOREVER = Duration.ZERO;
 

@@ -16,6 +16,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 import vmft.channel.HostAndPort;
 import vmft.core.Failure;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.device.disk.DiskImage;
 import vmft.device.disk.ImageDisk;
@@ -43,7 +44,7 @@ final class DeviceOptions {
   private static final String IMAGE_SYNTAX = "FILE,mode=rw|cow|ro[,limit=MIB]";
 
   /** The live replica of a machine answers at once or never. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration PATIENCE = TimeLimit.ofSeconds(5);
 
   /** Ends the name of an image file that the guest changes. */
   private static final String CHANGES_FILE = ",mode=rw";

@@ -16,6 +16,7 @@ import picocli.CommandLine.Parameters;
 import vmft.cli.disk.DriveStore;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.device.disk.Drive;
 import vmft.nbd.BlockDigest;
@@ -37,7 +38,7 @@ import vmft.volume.CheckedImage;
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {DiskServeCommand.class, DiskVerifyCommand.class})
 final class DiskCommand extends Subcommand {
-  private static final Duration INFO_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration INFO_TIMEOUT = TimeLimit.ofSeconds(5);
   private static final String DISK = "nbd://HOST:PORT/NAME or an image file.";
 
   private static final String SOURCE =

@@ -13,6 +13,7 @@ import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.Processor;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.engine.EngineUnavailableException;
 import vmft.engine.jit.memory.WindowRules;
 import vmft.host.doctor.Diagnosis;
@@ -35,7 +36,7 @@ import vmft.tls.Hosts;
     })
 final class DoctorCommand extends Subcommand {
   /** How long the arbiter is given. Doctor is often typed because it has no majority. */
-  private static final Duration READ_TIMEOUT = Duration.ofSeconds(8);
+  private static final Duration READ_TIMEOUT = TimeLimit.ofSeconds(8);
 
   @Mixin private TlsOptions tls;
 

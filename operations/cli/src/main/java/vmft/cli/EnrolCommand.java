@@ -23,6 +23,7 @@ import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.FreePorts;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.HostService;
 import vmft.host.decisions.Identity;
@@ -43,7 +44,7 @@ import vmft.tls.Token;
  * Until a joining host has voted, that run may choose another name or address.
  */
 abstract class EnrolCommand extends Subcommand {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration PATIENCE = TimeLimit.ofSeconds(90);
   private static final Duration READ = Duration.ofSeconds(2);
   private static final long POLL_MILLIS = 300;
 

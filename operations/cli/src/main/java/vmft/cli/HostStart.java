@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import vmft.core.DurableFile;
 import vmft.core.Program;
 import vmft.core.Subprocess;
+import vmft.core.TimeLimit;
 import vmft.core.UserFolders;
 import vmft.core.VmftException;
 import vmft.host.files.FolderLock;
@@ -63,7 +64,7 @@ interface HostStart {
 
   /** Starts the service as a background process, for a clone, a tar and a container. */
   record InBackground(Path certs) implements HostStart {
-    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration STOP_TIMEOUT = TimeLimit.ofSeconds(30);
     private static final long POLL_MILLIS = 50;
 
     @Override

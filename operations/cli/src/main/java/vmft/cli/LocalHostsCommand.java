@@ -17,6 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.files.FolderLock;
 import vmft.host.records.MachineRecord;
@@ -39,7 +40,7 @@ final class LocalHostsCommand extends Subcommand {
   private static final long POLL_MILLIS = 50;
 
   /** Longer than hosts take to start or to end, or to give up. */
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration PATIENCE = TimeLimit.ofMinutes(3);
 
   @Parameters(paramLabel = "NAME", description = "Name of the machine.")
   private String name;

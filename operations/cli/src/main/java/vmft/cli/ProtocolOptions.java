@@ -2,6 +2,7 @@ package vmft.cli;
 
 import java.time.Duration;
 import picocli.CommandLine.Option;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.protocol.ProtocolSettings;
 
@@ -56,7 +57,10 @@ final class ProtocolOptions {
             maxSilence, silenceLimit);
       }
     }
-    return ProtocolSettings.withSilenceLimit(silenceLimit)
+    // An operator's own limits stand as they are.
+    boolean isUsual = silenceLimit == ProtocolSettings.DEFAULT_SILENCE_MILLIS && maxSilence == null;
+    return ProtocolSettings.withSilenceLimit(
+            isUsual ? (int) TimeLimit.ofMillis(silenceLimit).toMillis() : silenceLimit)
         .withSilenceCap(Duration.ofMillis(maxSilence == null ? 0 : maxSilence))
         .withDigests(digestEvery, fullDigestEach);
   }

@@ -14,6 +14,7 @@ import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.find.FoundMachine;
 import vmft.find.Machines;
@@ -31,10 +32,10 @@ import vmft.run.Orders;
     })
 final class RestartCommand extends Subcommand {
   /** Timeout for the replica to take the order. */
-  private static final Duration ORDER_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration ORDER_TIMEOUT = TimeLimit.ofSeconds(15);
 
   /** Timeout for a reset, with a takeover between busy hosts. */
-  private static final Duration RESET_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration RESET_TIMEOUT = TimeLimit.ofSeconds(60);
 
   private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
 

@@ -6,6 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.find.FoundMachine;
 import vmft.find.Machines;
@@ -24,10 +25,10 @@ import vmft.mail.ServicesReport;
  */
 record ServiceAccess(String name, String service, boolean outside, Machines machines) {
   /** The guest reports every second, also to a replica that has just taken over. */
-  private static final Duration REPORT = Duration.ofSeconds(3);
+  private static final Duration REPORT = TimeLimit.ofSeconds(3);
 
   /** A service prints its first lines before the guest reports that it runs. */
-  private static final Duration START = Duration.ofSeconds(30);
+  private static final Duration START = TimeLimit.ofSeconds(30);
 
   private static final long POLL_MILLIS = 100;
 

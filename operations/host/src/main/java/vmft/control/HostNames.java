@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import vmft.core.MachineId;
 import vmft.core.Term;
+import vmft.core.TimeLimit;
 import vmft.host.records.Records;
 import vmft.host.records.Records.Write;
 import vmft.tas.TestAndSet.Verdict;
@@ -24,7 +25,7 @@ import vmft.tls.InvitationServer;
  */
 public record HostNames(Registry registry) implements InvitationServer.Reservations {
   /** Timeout of each request. The new host's connection lasts only a little longer than two. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(4);
+  private static final Duration TIMEOUT = TimeLimit.ofSeconds(4);
 
   /** The text of a reservation that has been given up. It is no address. */
   private static final String FREE = "(free)";

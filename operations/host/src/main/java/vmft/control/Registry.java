@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import vmft.core.TimeLimit;
 import vmft.host.decisions.Advice;
 import vmft.host.decisions.Identity;
 import vmft.host.records.Blueprint;
@@ -33,10 +34,10 @@ import vmft.tls.TlsSettings;
 /** Reads and writes the {@link Records} at the arbiter of a list of hosts. Thread-safe. */
 public final class Registry implements AutoCloseable {
   /** A new process on a busy host needs seconds to connect. */
-  public static final Duration TIMEOUT = Duration.ofSeconds(20);
+  public static final Duration TIMEOUT = TimeLimit.ofSeconds(20);
 
   /** A host answers in milliseconds, unless it is very busy. */
-  private static final Duration VOTE = Duration.ofSeconds(3);
+  private static final Duration VOTE = TimeLimit.ofSeconds(3);
 
   /**
    * The pause after each change. Each machine adds a millisecond, because its reader looks at all.

@@ -23,6 +23,7 @@ import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Spelling;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.find.FoundMachine.ByHand;
 import vmft.find.FoundMachine.Local;
@@ -48,11 +49,11 @@ public record Machines(
     Function<LocalMachine, TlsSettings> tlsOf,
     BiFunction<Hosts, TlsSettings, Registry> connect,
     Consumer<String> notes) {
-  private static final Duration TAKEOVER_PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TAKEOVER_PATIENCE = TimeLimit.ofSeconds(30);
   private static final Duration POLL = Duration.ofMillis(200);
 
   /** Timeout for a replica's report. It takes milliseconds, unless the process is frozen. */
-  public static final Duration PATIENCE = Duration.ofSeconds(5);
+  public static final Duration PATIENCE = TimeLimit.ofSeconds(5);
 
   /** Some machines, and the answer of this computer's list of hosts. */
   public record Selection(List<FoundMachine> machines, ListedMachines list) {

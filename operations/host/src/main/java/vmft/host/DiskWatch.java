@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import vmft.core.TimeLimit;
 import vmft.host.records.Finding;
 import vmft.host.records.HostDisk;
 import vmft.host.records.HostDisk.State;
@@ -24,7 +25,7 @@ final class DiskWatch {
   static final Duration PERIOD = Duration.ofSeconds(3);
 
   /** The time after which a disk counts as hung. It is longer than a sync takes on a busy disk. */
-  static final Duration HANG = Duration.ofSeconds(10);
+  static final Duration HANG = TimeLimit.ofSeconds(10);
 
   /**
    * The free space below which the disk counts as full. With less, a replica would fail again at

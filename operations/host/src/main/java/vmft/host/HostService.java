@@ -20,6 +20,7 @@ import vmft.core.Daemon;
 import vmft.core.Failure;
 import vmft.core.FreePorts;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.event.EventSink;
 import vmft.host.commands.HostDrain;
@@ -65,7 +66,7 @@ public record HostService(
   /** The {@linkplain Hosts#localFolder local} host that publishes ports. */
   public static final String FIRST_LOCAL = "a";
 
-  private static final Duration START = Duration.ofSeconds(5);
+  private static final Duration START = TimeLimit.ofSeconds(5);
 
   /** Starts the process of a replica. */
   @FunctionalInterface

@@ -24,6 +24,7 @@ import vmft.control.ThisHost;
 import vmft.core.Daemon;
 import vmft.core.DurableFile;
 import vmft.core.Failure;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.event.Event;
 import vmft.event.EventSink;
@@ -48,8 +49,8 @@ import vmft.tls.TlsSettings;
  * process. Their replicas are processes, as on any host.
  */
 public final class EmbeddedHosts implements AutoCloseable {
-  private static final Duration START = Duration.ofMinutes(2);
-  private static final Duration END = Duration.ofSeconds(10);
+  private static final Duration START = TimeLimit.ofMinutes(2);
+  private static final Duration END = TimeLimit.ofSeconds(10);
   private static final Duration ADMISSION = Duration.ofSeconds(1);
   private static final long MAX_LOG_BYTES = 1 << 20;
 

@@ -18,6 +18,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import vmft.core.Daemon;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 
 /**
@@ -40,7 +41,7 @@ public final class GuestCommand {
   private static final int MAX_ERROR_BYTES = 1 << 16;
 
   /** How long the command waits for the guest, which is longer than any takeover. */
-  private static final Duration PATIENCE = Duration.ofSeconds(45);
+  private static final Duration PATIENCE = TimeLimit.ofSeconds(45);
 
   private static final long RETRY_MILLIS = 50;
   private static final int HEADER_BYTES = 1 + 2 * Long.BYTES;

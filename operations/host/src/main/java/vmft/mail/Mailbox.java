@@ -14,6 +14,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import vmft.core.TimeLimit;
 import vmft.packet.FilteredSink;
 import vmft.packet.FrameSink;
 
@@ -23,7 +24,7 @@ public final class Mailbox {
   static final int MAX_BYTES = 62 << 10;
 
   /** The guest answers within a second, unless it or its outputs are paused. */
-  public static final Duration PATIENCE = Duration.ofSeconds(3);
+  public static final Duration PATIENCE = TimeLimit.ofSeconds(3);
 
   /** Leaves threads for the other questions that a replica answers. */
   private static final int MAX_WAITING = 10;

@@ -12,6 +12,7 @@ import tools.jackson.core.JsonParser;
 import vmft.channel.HostAndPort;
 import vmft.channel.netty.Inquiry;
 import vmft.core.Failure;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.device.disk.RemoteDisk;
 import vmft.image.GuestFiles;
@@ -35,7 +36,7 @@ public record MachineOffer(
   static final String QUESTION = "offer";
 
   /** A very busy host needs seconds to begin its first answer. */
-  public static final Duration SILENCE = Duration.ofSeconds(30);
+  public static final Duration SILENCE = TimeLimit.ofSeconds(30);
 
   /**
    * What the machine uses on other hosts.

@@ -11,6 +11,7 @@ import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
 import vmft.core.DurableFile;
 import vmft.core.MachineId;
+import vmft.core.TimeLimit;
 import vmft.host.volume.VolumeQuestion;
 import vmft.mail.Mailbox;
 import vmft.tls.TlsSettings;
@@ -18,10 +19,10 @@ import vmft.tls.TlsSettings;
 /** Sends a {@link ReplicaRequest} to a replica on another host. */
 public final class Orders {
   /** The replica runs already, so it accepts a connection at once or never. */
-  private static final Duration CONNECTION = Duration.ofSeconds(3);
+  private static final Duration CONNECTION = TimeLimit.ofSeconds(3);
 
   /** Mail and requests for files are repeated, at another replica after a takeover. */
-  private static final Duration SHORT_CONNECTION = Duration.ofSeconds(1);
+  private static final Duration SHORT_CONNECTION = TimeLimit.ofSeconds(1);
 
   private static final int MAX_ANSWER_BYTES = 64 << 10;
 

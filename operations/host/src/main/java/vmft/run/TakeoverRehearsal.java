@@ -14,6 +14,7 @@ import vmft.control.Registry;
 import vmft.control.ThisHost;
 import vmft.core.MachineId;
 import vmft.core.Term;
+import vmft.core.TimeLimit;
 import vmft.image.GuestFiles;
 import vmft.image.GuestImage;
 import vmft.log.MachineIdentity;
@@ -49,7 +50,7 @@ public final class TakeoverRehearsal {
    */
   private static final int ANSWERS = 300;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = TimeLimit.ofSeconds(30);
   private static final long POLL_MILLIS = 10;
 
   private final Registry registry;

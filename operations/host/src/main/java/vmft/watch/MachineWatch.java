@@ -29,6 +29,7 @@ import vmft.control.MachineReport;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.core.Daemon;
+import vmft.core.TimeLimit;
 import vmft.host.commands.Checkup;
 import vmft.host.decisions.Health;
 import vmft.host.decisions.HostSummary;
@@ -58,7 +59,7 @@ public final class MachineWatch implements AutoCloseable {
   private static final long LISTED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long RECORDS_MILLIS = 1_000;
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration PATIENCE = TimeLimit.ofSeconds(1);
 
   /** Replicas that wait for a machine or its state, and those that have lost it. */
   private static final Set<ReplicaState> WITHOUT_MACHINE =
@@ -69,7 +70,7 @@ public final class MachineWatch implements AutoCloseable {
           ReplicaState.HALTED);
 
   /** A replica that is silent for this long is lost; even a very busy host answers sooner. */
-  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long SILENCE_NANOS = TimeLimit.ofSeconds(5).toNanos();
 
   /**
    * The time after which an ended run on one computer is forgotten. With a list of hosts, the
@@ -80,7 +81,7 @@ public final class MachineWatch implements AutoCloseable {
   /**
    * How long a read of the arbiter counts as fresh. That is longer than an election of the arbiter.
    */
-  private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(8);
+  private static final long FRESH_NANOS = TimeLimit.ofSeconds(8).toNanos();
 
   /** The time that a hand-over takes until the records and all reports show the same term. */
   private static final long HAND_OVER_NANOS = TimeUnit.SECONDS.toNanos(2);

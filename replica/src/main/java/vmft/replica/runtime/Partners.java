@@ -22,6 +22,7 @@ import vmft.channel.netty.HeartbeatSocket;
 import vmft.channel.netty.LogChannel;
 import vmft.channel.netty.Responder;
 import vmft.core.Daemon;
+import vmft.core.TimeLimit;
 import vmft.protocol.Action;
 import vmft.protocol.Rejection;
 import vmft.replica.Replica;
@@ -34,7 +35,7 @@ import vmft.tls.TlsSettings;
  */
 final class Partners implements AutoCloseable {
   /** The protocol gives a new primary up sooner. */
-  private static final Duration CONNECT = Duration.ofSeconds(5);
+  private static final Duration CONNECT = TimeLimit.ofSeconds(5);
 
   private final ReplicaAgent agent;
   private final Runnable onSilence;

@@ -14,6 +14,7 @@ import vmft.channel.HostAndPort;
 import vmft.channel.netty.LogChannel;
 import vmft.console.ConsoleState;
 import vmft.console.GuestConsole.Keyboard;
+import vmft.core.TimeLimit;
 import vmft.device.disk.DiskAnswer;
 import vmft.log.LogEntry;
 import vmft.log.MachineIdentity;
@@ -43,10 +44,10 @@ import vmft.tls.TlsSettings;
  */
 public final class RunningReplica implements AutoCloseable {
   /** How long a new guest waits for its first backup: longer than a join on a busy computer. */
-  private static final Duration FIRST_BACKUP_TIMEOUT = Duration.ofSeconds(40);
+  private static final Duration FIRST_BACKUP_TIMEOUT = TimeLimit.ofSeconds(40);
 
   /** The arbiter may start later than the replicas of a new machine. */
-  private static final Duration ARBITER_START = Duration.ofSeconds(30);
+  private static final Duration ARBITER_START = TimeLimit.ofSeconds(30);
 
   private static final Optional<Objection> ENDED =
       Optional.of(new Objection(Objection.Cause.MACHINE_OFF, "the machine has ended"));

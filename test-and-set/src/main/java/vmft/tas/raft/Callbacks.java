@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
+import vmft.core.TimeLimit;
 import vmft.tas.Reached;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Command.MalformedCommandException;
@@ -38,7 +39,7 @@ final class Callbacks implements AutoCloseable {
   /**
    * The timeout for each of a caller's two addresses. A handshake between busy hosts takes seconds.
    */
-  static final Duration TIMEOUT = Duration.ofSeconds(5);
+  static final Duration TIMEOUT = TimeLimit.ofSeconds(5);
 
   /** The silence after which a clone counts as gone. One that runs asks several times within it. */
   private static final Duration CLONE_GONE = Duration.ofSeconds(10);

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import vmft.core.Daemon;
+import vmft.core.TimeLimit;
 import vmft.tas.raft.ArbiterServer.StartException;
 import vmft.tls.TlsSettings;
 
@@ -30,7 +31,7 @@ public final class HostArbiter implements AutoCloseable {
   private static final long QUIET_CHECK_MILLIS = 2000;
 
   /** A busy disk takes seconds for a sync. */
-  private static final Duration HANG = Duration.ofSeconds(5);
+  private static final Duration HANG = TimeLimit.ofSeconds(5);
 
   /** Two files of the log. With less room, the replica would soon stop again. */
   static final int ROOM_BYTES = 2 << 20;

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
 import vmft.core.Daemon;
+import vmft.core.TimeLimit;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Frame.Kind;
 import vmft.tls.TlsSettings;
@@ -32,7 +33,7 @@ public final class LinkProbe implements AutoCloseable {
   /** The body of a probe, which is more than an Ethernet frame carries. Servers ignore it. */
   private static final byte[] PADDING = new byte[2048];
 
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration CONNECT_TIMEOUT = TimeLimit.ofSeconds(2);
 
   private final TlsSettings tls;
   private final Duration timeout;

@@ -24,6 +24,7 @@ import org.apache.ratis.rpc.CallId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServer.Division;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.tas.Majority;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.GroupClient.View;
@@ -45,7 +46,7 @@ import vmft.tls.TlsSettings;
  */
 final class Membership {
   /** A new replica first receives the claims, so the leader answers late. */
-  static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
+  static final Duration ANSWER_TIMEOUT = TimeLimit.ofSeconds(5);
 
   /** An election needs less. */
   private static final Duration PATIENCE = Duration.ofSeconds(3);
@@ -57,7 +58,7 @@ final class Membership {
   private static final int UNKNOWN = 5;
 
   /** How long a removal is tried, because the group may be electing a leader. */
-  private static final Duration REMOVAL = Duration.ofSeconds(15);
+  private static final Duration REMOVAL = TimeLimit.ofSeconds(15);
 
   /**
    * The interval between two searches for another group. Each opens connections to the silent

@@ -25,6 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import vmft.core.Daemon;
 import vmft.core.Term;
+import vmft.core.TimeLimit;
 import vmft.tas.Reached;
 import vmft.tas.TestAndSet;
 import vmft.tas.Transaction;
@@ -60,7 +61,7 @@ public final class RaftTestAndSet implements TestAndSet {
   private static final int SECONDS_TO_WARM_UP = 5;
 
   /** Limits how long a client waits for one replica before it opens a new connection. */
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration REQUEST_TIMEOUT = TimeLimit.ofSeconds(1);
 
   /** How often a client reads the list of hosts of its cluster again, while it is in use. */
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -23,6 +23,7 @@ import java.util.function.Function;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer.Division;
 import vmft.core.Daemon;
+import vmft.core.TimeLimit;
 import vmft.tas.raft.ArbiterGroup.Member;
 import vmft.tas.raft.Command.MalformedCommandException;
 import vmft.tls.TlsSettings;
@@ -43,7 +44,7 @@ final class RollCall implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofMillis(250);
 
   /** The timeout of a request to a follower; see {@link Connection}. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = TimeLimit.ofSeconds(2);
 
   /** The interval between two connections to a follower that is down or old. */
   private static final Duration RECONNECT = Duration.ofSeconds(2);

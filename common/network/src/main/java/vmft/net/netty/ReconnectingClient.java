@@ -12,6 +12,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import vmft.core.TimeLimit;
 import vmft.tls.Sockets;
 import vmft.tls.TlsSettings;
 
@@ -32,7 +33,7 @@ public class ReconnectingClient {
    */
   private static final long MILLIS_PER_FAILURE = 4;
 
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration CONNECT_TIMEOUT = TimeLimit.ofSeconds(1);
 
   /** A name server that does not answer blocks a thread for many seconds. */
   private static final Executor RESOLVERS =

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.device.disk.Drives;
 import vmft.device.disk.RemoteDisk;
@@ -33,7 +34,7 @@ import vmft.setup.Guests;
  */
 public record LoaderReport(List<String> lines) {
   private static final String PREFIX = "vmft-loader: ";
-  private static final Duration SEARCH_TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration SEARCH_TIMEOUT = TimeLimit.ofMinutes(3);
   private static final int MAX_BYTES = 1 << 20;
   private static final int MAX_LINE_CHARS = 2000;
 

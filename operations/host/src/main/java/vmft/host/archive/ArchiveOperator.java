@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import vmft.control.Registry;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.files.MachineFolder;
 import vmft.host.files.Neighbours;
@@ -35,7 +36,7 @@ public record ArchiveOperator(Registry registry, String name, Consumer<String> p
   private static final Duration POLL = Duration.ofMillis(200);
 
   /** The time in which the other hosts fetch new settings, or one of them begins an archive. */
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration PATIENCE = TimeLimit.ofMinutes(1);
 
   /** Changes the plan. What is empty stays as it is. */
   public void plan(Optional<Repository> named, Optional<Long> seconds, Optional<Integer> keep)

@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import vmft.control.Registry;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.adapters.RemoteCluster;
 import vmft.host.decisions.Health;
@@ -37,13 +38,13 @@ public record Outcome(Registry registry, String name, Consumer<String> progress)
   private static final Duration WATCH = Duration.ofSeconds(2);
 
   /** A busy host needs this long to start a replica, and the next one in turn to try instead. */
-  private static final Duration REPLICA = Duration.ofMinutes(2);
+  private static final Duration REPLICA = TimeLimit.ofMinutes(2);
 
   /** The number of joins of a second backup that may take as long as they need. */
   private static final int JOINS = 2;
 
   /** Other gaps close within a few repetitions of a host's record, or need an operator. */
-  private static final Duration SERVICES = Duration.ofSeconds(20);
+  private static final Duration SERVICES = TimeLimit.ofSeconds(20);
 
   /**
    * @return one line that says where the machine runs

@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import vmft.control.Registry;
 import vmft.core.Failure;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.records.Fleet;
 import vmft.host.records.HostFacts;
@@ -20,7 +21,7 @@ import vmft.net.Publication;
  * @param progress receives lines for the operator
  */
 record PortsWatch(Registry registry, String name, Consumer<String> progress) {
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = TimeLimit.ofMinutes(1);
   private static final Duration POLL = Duration.ofMillis(50);
 
   /**

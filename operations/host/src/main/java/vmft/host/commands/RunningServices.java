@@ -15,6 +15,7 @@ import vmft.core.Failure;
 import vmft.core.MachineId;
 import vmft.core.Program;
 import vmft.core.Sha256;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.decisions.Change;
 import vmft.host.loops.ClusterClient;
@@ -48,7 +49,7 @@ public record RunningServices(
     GuestReleases.State state,
     Consumer<String> progress) {
   /** The time in which a replica has to take over, or to start. */
-  private static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration REPLICA_TIMEOUT = TimeLimit.ofSeconds(60);
 
   /** A guest that is only slow has not failed, and one that hangs is reset earlier. */
   static final Duration GUEST_TIMEOUT = Duration.ofMinutes(10);

@@ -18,6 +18,7 @@ import vmft.control.ReplicaRequest;
 import vmft.control.ThisHost;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.adapters.RemoteCluster;
 import vmft.host.decisions.Change;
@@ -49,13 +50,13 @@ import vmft.tls.Hosts;
  */
 public record ServiceOperator(Registry registry, String name, Consumer<String> progress) {
   /** How long a service without a health check gets to open its published ports. */
-  private static final Duration PORTS_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration PORTS_TIMEOUT = TimeLimit.ofSeconds(60);
 
   /** Timeout for the replicas to end after their power is cut. */
-  private static final Duration CUT_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CUT_TIMEOUT = TimeLimit.ofSeconds(30);
 
   /** How long a guest gets to obey its power button, as in Proxmox. */
-  public static final Duration SHUTDOWN_TIMEOUT = Duration.ofMinutes(3);
+  public static final Duration SHUTDOWN_TIMEOUT = TimeLimit.ofMinutes(3);
 
   private static final long POLL_MILLIS = 500;
 

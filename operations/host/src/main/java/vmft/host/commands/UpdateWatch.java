@@ -9,6 +9,7 @@ import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.decisions.Change;
 import vmft.host.loops.Notes;
@@ -29,7 +30,7 @@ public record UpdateWatch(Registry registry, String name, Consumer<String> progr
   private static final Duration SERVICE_TIMEOUT = Duration.ofMinutes(10);
 
   /** A guest that has a release reports it within this time. */
-  private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration REPORT_TIMEOUT = TimeLimit.ofSeconds(30);
 
   private static final Duration POLL = Duration.ofMillis(100);
   private static final String NOT_BEGUN = "its guest has not taken the release";

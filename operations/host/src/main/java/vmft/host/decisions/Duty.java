@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import vmft.core.TimeLimit;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Description;
 import vmft.host.records.Description.Wanted;
@@ -40,27 +41,27 @@ public enum Duty {
   }
 
   /** Lets every candidate have its turn at becoming the backup. */
-  private static final Duration SUCCESSOR = Duration.ofSeconds(30);
+  private static final Duration SUCCESSOR = TimeLimit.ofSeconds(30);
 
   /** A waiting {@code vmft up} joins at once, so a longer wait would bring no backup. */
-  private static final Duration INVITED_SUCCESSOR = Duration.ofSeconds(3);
+  private static final Duration INVITED_SUCCESSOR = TimeLimit.ofSeconds(3);
 
   /**
    * How long a replica waits for the arbiter's verdict. That is longer than an election of the
    * arbiter.
    */
-  private static final Duration VERDICT = Duration.ofSeconds(5);
+  private static final Duration VERDICT = TimeLimit.ofSeconds(5);
 
   /**
    * How long a backup waits without a majority. It ends first, so that the primary can save the
    * machine.
    */
-  private static final Duration BACKUP_PATIENCE = Duration.ofSeconds(15);
+  private static final Duration BACKUP_PATIENCE = TimeLimit.ofSeconds(15);
 
-  private static final Duration PRIMARY_PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PRIMARY_PATIENCE = TimeLimit.ofSeconds(30);
 
   /** Leaves half of the time of a shutdown for saving. */
-  private static final Duration SHUTDOWN = Duration.ofSeconds(60);
+  private static final Duration SHUTDOWN = TimeLimit.ofSeconds(60);
 
   /**
    * A running replica.

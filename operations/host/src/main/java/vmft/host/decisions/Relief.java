@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import vmft.core.TimeLimit;
 import vmft.host.decisions.Duty.Departure;
 import vmft.host.records.Blueprint;
 import vmft.host.records.BrokenLink;
@@ -40,16 +41,16 @@ public record Relief(
     Duration doubled,
     Duration withoutSpare) {
   /** Spares take turns, and each starts only a few backups at a time. */
-  private static final Duration SPARES = Duration.ofMinutes(2);
+  private static final Duration SPARES = TimeLimit.ofMinutes(2);
 
   /** A join that fails counts as this much of that time, so that the second one ends the search. */
   public static final Duration FAILED_JOIN = SPARES.dividedBy(2);
 
   /** A waiting {@code vmft up} joins at once, so a longer wait would bring no backup. */
-  private static final Duration INVITED_SPARES = Duration.ofSeconds(5);
+  private static final Duration INVITED_SPARES = TimeLimit.ofSeconds(5);
 
   /** Leaves a shutdown the time to hand the machine over, or to save it. */
-  private static final Duration SHUTDOWN = Duration.ofSeconds(40);
+  private static final Duration SHUTDOWN = TimeLimit.ofSeconds(40);
 
   /**
    * How long the old backup stays after the new one has joined. By then every host's status knows
@@ -58,7 +59,7 @@ public record Relief(
   private static final Duration OVERLAP = Duration.ofSeconds(3);
 
   /** A new backup records its copy within seconds, unless its host is sick. */
-  private static final Duration RECORD = Duration.ofSeconds(30);
+  private static final Duration RECORD = TimeLimit.ofSeconds(30);
 
   /** What happens next. */
   public sealed interface Step {}

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
 import vmft.core.Daemon;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.host.doctor.Examiner.Question;
 import vmft.json.Json;
 import vmft.tas.raft.ArbiterGroup;
@@ -25,7 +26,7 @@ import vmft.tls.TlsSettings;
 /** Lets every host open test ports, and then try those of all others. */
 public final class Examination {
   /** A host needs up to 20 s for another one behind a firewall that drops packets. */
-  private static final Duration PATIENCE = Duration.ofSeconds(25);
+  private static final Duration PATIENCE = TimeLimit.ofSeconds(25);
 
   private final ArbiterGroup group;
   private final LinkProbe probe;

@@ -18,6 +18,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import vmft.control.ThisHost;
 import vmft.core.Daemon;
+import vmft.core.TimeLimit;
 import vmft.core.Version;
 import vmft.host.doctor.HostReport.Link;
 import vmft.host.doctor.HostReport.Step;
@@ -39,7 +40,7 @@ public final class Examiner implements AutoCloseable {
   private static final int MAX_OPEN = 8;
 
   /** Includes a TLS handshake between busy hosts. */
-  private static final Duration LARGE_PACKET = Duration.ofSeconds(6);
+  private static final Duration LARGE_PACKET = TimeLimit.ofSeconds(6);
 
   private final TlsSettings tls;
   private final boolean witness;

@@ -27,6 +27,7 @@ import vmft.channel.netty.Responder;
 import vmft.control.ReplicaRequest;
 import vmft.core.DurableFile;
 import vmft.core.MachineId;
+import vmft.core.TimeLimit;
 import vmft.image.GuestFiles;
 import vmft.json.Json;
 import vmft.run.GuestCache;
@@ -44,7 +45,7 @@ import vmft.tls.TlsSettings;
 public final class Delivery {
   private static final long POLL_MILLIS = 200;
   private static final String DONE = "done";
-  private static final Duration CONNECTION = Duration.ofSeconds(5);
+  private static final Duration CONNECTION = TimeLimit.ofSeconds(5);
 
   /** The argument of {@link ReplicaRequest.Kind#STOCK}. */
   private record Parcel(String sha256, long bytes, String from) {}

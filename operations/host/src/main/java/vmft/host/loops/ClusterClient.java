@@ -6,6 +6,7 @@ import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
+import vmft.core.TimeLimit;
 import vmft.host.records.Blueprint;
 import vmft.host.records.Fleet;
 import vmft.host.records.KeptCopy;
@@ -21,7 +22,7 @@ import vmft.tas.TestAndSet.Verdict;
  */
 public interface ClusterClient {
   /** A replica answers in milliseconds, unless its host is very busy. */
-  Duration PATIENCE = Duration.ofSeconds(3);
+  Duration PATIENCE = TimeLimit.ofSeconds(3);
 
   /** The name of this host. */
   String self();

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import vmft.core.Failure;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.decisions.Drain;
 import vmft.host.decisions.Keepers;
@@ -27,7 +28,7 @@ public final class DrainCommand {
   }
 
   /** A working {@code vmft host} records a drain within seconds. */
-  private static final Duration RECORD = Duration.ofMinutes(2);
+  private static final Duration RECORD = TimeLimit.ofMinutes(2);
 
   private final LoopContext context;
   private final Host host;

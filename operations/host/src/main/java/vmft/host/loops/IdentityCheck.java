@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.decisions.Identity;
 
@@ -21,7 +22,7 @@ public final class IdentityCheck {
   private static final Duration HOST_PAUSE = Duration.ofSeconds(30);
 
   /** {@code vmft host} may be starting, or busy. */
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration PATIENCE = TimeLimit.ofSeconds(10);
 
   private final LoopContext context;
   private final Notes notes;

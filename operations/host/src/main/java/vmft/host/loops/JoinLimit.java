@@ -3,11 +3,12 @@ package vmft.host.loops;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import vmft.core.TimeLimit;
 
 /** Limits how many new backups start on one host at the same time. */
 final class JoinLimit {
   /** One that takes longer waits for a network or a disk, and lets the next one start. */
-  static final Duration LONGEST = Duration.ofSeconds(20);
+  static final Duration LONGEST = TimeLimit.ofSeconds(20);
 
   private final int limit;
 

@@ -9,6 +9,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import vmft.core.Program;
 import vmft.core.Spelling;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.decisions.Adoption;
 import vmft.host.decisions.Change;
@@ -40,7 +41,7 @@ public final class MachineCommand {
   private static final Duration POLL = Duration.ofSeconds(1);
 
   /** How long a command that is to return waits for a majority: hosts may still be starting. */
-  private static final Duration MAJORITY = Duration.ofMinutes(2);
+  private static final Duration MAJORITY = TimeLimit.ofMinutes(2);
 
   /** What a command takes from its options and its host. Every method may block. */
   public interface Inputs {

@@ -3,13 +3,14 @@ package vmft.host.loops;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import vmft.core.TimeLimit;
 import vmft.host.records.Fleet;
 
 /** One wait of a command, for the steps of {@link Promise#repeat}. */
 public final class Poll {
   private static final Duration PERIOD = Duration.ofMillis(250);
 
-  private static final Duration MAJORITY = Duration.ofMinutes(2);
+  private static final Duration MAJORITY = TimeLimit.ofMinutes(2);
 
   private final EventLoop loop;
   private final Notes notes;

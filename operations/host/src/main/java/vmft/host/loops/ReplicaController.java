@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import vmft.channel.HostAndPort;
 import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
+import vmft.core.TimeLimit;
 import vmft.host.decisions.Duty;
 import vmft.host.decisions.Duty.Departure;
 import vmft.host.decisions.Relief;
@@ -24,7 +25,7 @@ import vmft.replica.ReplicaStatus;
  */
 final class ReplicaController {
   /** How long one request to the arbiter or to a replica may take. */
-  static final Duration ANSWER = Duration.ofSeconds(5);
+  static final Duration ANSWER = TimeLimit.ofSeconds(5);
 
   /** The interval between two turns while something is under way. */
   private static final Duration TICK = Duration.ofMillis(100);

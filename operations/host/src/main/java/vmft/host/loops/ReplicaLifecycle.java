@@ -9,6 +9,7 @@ import java.util.function.BooleanSupplier;
 import vmft.channel.HostAndPort;
 import vmft.control.Registry;
 import vmft.core.Failure;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.decisions.NextStep;
 import vmft.host.decisions.NextStep.Join;
@@ -42,7 +43,7 @@ import vmft.tas.TestAndSet.Verdict;
  */
 public final class ReplicaLifecycle {
   /** A host that shuts down must not wait for a majority; its next start records the rest. */
-  private static final Duration LAST_CLAIM = Duration.ofSeconds(5);
+  private static final Duration LAST_CLAIM = TimeLimit.ofSeconds(5);
 
   /** Creates the machine of a replica with its disk and its store. Every method blocks. */
   public interface Loader {

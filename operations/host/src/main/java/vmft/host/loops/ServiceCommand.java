@@ -10,6 +10,7 @@ import java.util.TreeSet;
 import vmft.channel.HostAndPort;
 import vmft.control.ReplicaReport;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.core.VmftException;
 import vmft.host.decisions.Change;
 import vmft.host.decisions.Replacement;
@@ -27,7 +28,7 @@ import vmft.mail.ServicesReport;
  */
 public final class ServiceCommand {
   /** Timeout for the answer of a replica or a guest on a busy host. */
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration ANSWER_TIMEOUT = TimeLimit.ofSeconds(60);
 
   /**
    * The time in which a live replica claims again. After an outage of the arbiter, a machine seems

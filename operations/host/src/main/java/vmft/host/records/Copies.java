@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import vmft.core.TimeLimit;
 
 /**
  * The copies from which a machine could start, each with its rank. These are its current stores, or
@@ -18,7 +19,7 @@ import java.util.function.Predicate;
  */
 public record Copies(boolean areStores, List<Ranked> ranked) {
   /** How long a start waits for the report about the other current copy. */
-  public static final Duration PATIENCE = Duration.ofSeconds(20);
+  public static final Duration PATIENCE = TimeLimit.ofSeconds(20);
 
   /** How a copy compares, the best first. */
   public enum Rank {

@@ -3,6 +3,7 @@ package vmft.host.records;
 import java.time.Duration;
 import java.util.Optional;
 import vmft.channel.HostAndPort;
+import vmft.core.TimeLimit;
 import vmft.tas.Transaction;
 
 /**
@@ -43,7 +44,7 @@ public record HostFacts(
   public static final Duration PERIOD = Duration.ofSeconds(2);
 
   /** A host that has missed about three repetitions counts as dead. */
-  public static final Duration DEAD = Duration.ofSeconds(7);
+  public static final Duration DEAD = TimeLimit.ofSeconds(7);
 
   private static final int MAX_PORT = 65_535;
 

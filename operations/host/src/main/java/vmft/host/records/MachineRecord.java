@@ -10,6 +10,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import vmft.channel.HostAndPort;
+import vmft.core.TimeLimit;
 import vmft.host.records.Blueprint.Storage;
 import vmft.host.records.Description.Wanted;
 import vmft.host.records.StoreRecord.State;
@@ -44,7 +45,7 @@ public record MachineRecord(
    * Replicas repeat their claims every few seconds. After this time without one, both have lost
    * their hosts or the arbiter.
    */
-  public static final Duration LOST = Duration.ofSeconds(15);
+  public static final Duration LOST = TimeLimit.ofSeconds(15);
 
   static MachineRecord of(
       String name,

@@ -2,7 +2,7 @@ package vmft.host.records;
 
 import java.time.Duration;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
+import vmft.core.TimeLimit;
 
 /**
  * Measures for how long one process has watched one machine without a gap. Replicas cannot repeat
@@ -11,10 +11,10 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Watch {
   /** A slower read may have waited for a majority. */
-  private static final long MAX_READ = TimeUnit.SECONDS.toNanos(3);
+  private static final long MAX_READ = TimeLimit.ofSeconds(3).toNanos();
 
   /** A longer pause between two reads may hide an outage. */
-  private static final long MAX_PAUSE = TimeUnit.SECONDS.toNanos(7);
+  private static final long MAX_PAUSE = TimeLimit.ofSeconds(7).toNanos();
 
   private static final long NO_TERM = -1;
 
