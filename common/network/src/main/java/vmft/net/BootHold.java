@@ -2,16 +2,10 @@ package vmft.net;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.SequencedMap;
-import java.util.Set;
 import java.util.function.LongSupplier;
 import vmft.packet.EthernetFrame;
 import vmft.packet.TcpFrame;
@@ -19,29 +13,21 @@ import vmft.packet.TcpSegment;
 
 /**
  * Lets new clients wait while a guest boots. Its kernel has a network before its services listen,
- * and would refuse them, so this drops those refusals. It also repeats a client's SYN and its first
- * data until the guest takes them. A cold server's queue overflows when all waiting clients come at
- * once, and by then they wait for 8 s and more between two attempts. Thread-safe.
+ * and would refuse them, so this drops those refusals. Each port then lets its clients in through a
+ * {@link ClientQueue}. Thread-safe.
  */
 public final class BootHold {
   /** About as long as a Linux client repeats its SYN. */
   public static final Duration LIMIT = Duration.ofMinutes(2);
 
-  /** The interval between two calls of {@link #takeRepetitions}. */
-  public static final Duration TICK = Duration.ofMillis(200);
+  /** The most clients of all ports whose frames are kept. */
+  private static final int MAX_CLIENTS = 4096;
 
   /**
-   * The time for an answer at a port that listens. Two answers to one SYN can reset its connection.
+   * The most ports with a queue, so that a scan cannot keep the guest from booting. The clients of
+   * further ports repeat their attempts themselves.
    */
-  static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
-
-  private static final int MAX_WAITING = 4096;
-
-  /** The frames of one tick, once their port listens. Small servers queue no more. */
-  private static final int BURST = 8;
-
-  /** A scan must not keep the guest from booting. */
-  private static final int MAX_PER_TICK = 4 * BURST;
+  private static final int MAX_PORTS = 32;
 
   /** The largest frame that is kept. */
   private static final int MAX_FRAME_BYTES = 4096;
@@ -50,21 +36,8 @@ public final class BootHold {
   private static final int ACKNOWLEDGED_OFFSET = 8;
   private static final int FLAGS = TcpSegment.SYN | TcpSegment.RST | Segment.ACK;
 
-  /** The ports of a connection. If two clients have the same, one misses its repetitions. */
-  private record Ends(int port, int clientPort) {}
-
-  /** A frame, and when the guest has last got it. */
-  private record Sent(byte[] frame, boolean isSyn, long nanos) {}
-
   private final LongSupplier nanos;
-
-  /** The frames that the guest has not answered, in the order of their turns. */
-  private final SequencedMap<Ends, Sent> waiting = new LinkedHashMap<>();
-
-  /** The number of the client's first byte, where the guest has answered only its SYN. */
-  private final SequencedMap<Ends, Integer> opening = new LinkedHashMap<>();
-
-  private final Set<Integer> listening = new HashSet<>();
+  private final Map<Integer, ClientQueue> ports = new HashMap<>();
   private volatile long end;
 
   public BootHold(LongSupplier nanos) {
@@ -75,31 +48,39 @@ public final class BootHold {
   /** The guest boots, or its services are about to end for that. */
   public synchronized void begin() {
     end = nanos.getAsLong() + LIMIT.toNanos();
-    listening.clear();
+    ports.values().forEach(ClientQueue::onBoot);
   }
 
   public boolean holds() {
     return nanos.getAsLong() - end < 0;
   }
 
-  /** Learns from a frame for the guest. */
-  public void toGuest(byte[] frame) {
-    if (holds()) {
-      TcpFrame.parse(frame).ifPresent(this::keep);
-    }
+  /** Whether a frame for the guest has to wait. {@link #takeDueFrames} then returns it later. */
+  public boolean delays(byte[] frame) {
+    return holds() && TcpFrame.parse(frame).filter(this::fromClient).isPresent();
   }
 
-  private synchronized void keep(TcpFrame frame) {
-    Ends ends = new Ends(portAt(frame, 2), portAt(frame, 0));
-    boolean isFirstData =
-        flagsOf(frame) == Segment.ACK
-            && frame.payloadBytes() > 0
-            && Objects.equals(opening.get(ends), intAt(frame, SEQUENCE_OFFSET));
-    if ((flagsOf(frame) == TcpSegment.SYN || isFirstData)
-        && frame.bytes().length <= MAX_FRAME_BYTES
-        && waiting.size() < MAX_WAITING) {
-      waiting.put(ends, new Sent(frame.bytes().clone(), !isFirstData, nanos.getAsLong()));
+  private synchronized boolean fromClient(TcpFrame frame) {
+    int port = portAt(frame, 2);
+    int client = portAt(frame, 0);
+    long now = nanos.getAsLong();
+    if (frame.bytes().length > MAX_FRAME_BYTES) {
+      return false;
     }
+    if (flagsOf(frame) == TcpSegment.SYN) {
+      boolean hasRoom =
+          (ports.size() < MAX_PORTS || ports.containsKey(port))
+              && ports.values().stream().mapToInt(ClientQueue::size).sum() < MAX_CLIENTS;
+      return hasRoom
+          && ports.computeIfAbsent(port, _ -> new ClientQueue()).delays(client, frame.bytes(), now);
+    }
+    ClientQueue queue = ports.get(port);
+    if (queue != null && flagsOf(frame) == Segment.ACK) {
+      queue.onSegment(client, intAt(frame, SEQUENCE_OFFSET), frame, now);
+    } else if (queue != null) {
+      queue.forget(client);
+    }
+    return false;
   }
 
   /**
@@ -117,48 +98,38 @@ public final class BootHold {
     if ((flagsOf(tcp.get()) & TcpSegment.RST) != 0 && intAt(tcp.get(), SEQUENCE_OFFSET) == 0) {
       return true;
     }
-    onAnswer(tcp.get());
+    fromGuest(tcp.get());
     return false;
   }
 
-  private synchronized void onAnswer(TcpFrame answer) {
-    Ends ends = new Ends(portAt(answer, 0), portAt(answer, 2));
-    if (flagsOf(answer) != (TcpSegment.SYN | Segment.ACK)) {
-      opening.remove(ends);
-      waiting.remove(ends);
-      return;
-    }
-    listening.add(ends.port);
-    // The guest repeats this answer while its queue has no room for the connection.
-    waiting.computeIfPresent(ends, (_, sent) -> sent.isSyn ? null : sent);
-    opening.put(ends, intAt(answer, ACKNOWLEDGED_OFFSET));
-    if (opening.size() > MAX_WAITING) {
-      opening.pollFirstEntry();
+  private synchronized void fromGuest(TcpFrame answer) {
+    ClientQueue queue = ports.get(portAt(answer, 0));
+    if (queue != null && flagsOf(answer) == (TcpSegment.SYN | Segment.ACK)) {
+      queue.onWelcome(portAt(answer, 2), intAt(answer, ACKNOWLEDGED_OFFSET), nanos.getAsLong());
+    } else if (queue != null) {
+      queue.forget(portAt(answer, 2));
     }
   }
 
-  /** The frames that the guest should get again now: one for a port until it listens, then more. */
-  public synchronized List<byte[]> takeRepetitions() {
+  /** The frames that the guest should get now, for the first time or again. */
+  public synchronized List<byte[]> takeDueFrames() {
     if (!holds()) {
-      waiting.clear();
-      opening.clear();
+      ports.clear();
     }
     long now = nanos.getAsLong();
-    List<byte[]> frames = new ArrayList<>();
-    Map<Integer, Integer> counts = new HashMap<>();
-    for (Ends ends : List.copyOf(waiting.keySet())) {
-      boolean listens = listening.contains(ends.port);
-      Sent last = waiting.get(ends);
-      if (frames.size() < MAX_PER_TICK
-          && (!listens || now - last.nanos >= ANSWER_TIMEOUT.toNanos())
-          && counts.merge(ends.port, 1, Integer::sum) <= (listens ? BURST : 1)) {
-        frames.add(last.frame.clone());
-        if (listens) {
-          waiting.putLast(ends, new Sent(last.frame, last.isSyn, now));
-        }
-      }
-    }
-    return frames;
+    return ports.values().stream().flatMap(it -> it.takeDueFrames(now).stream()).toList();
+  }
+
+  /** The number of clients whose first attempt still waits here. */
+  public synchronized int waitingClients() {
+    return holds() ? ports.values().stream().mapToInt(ClientQueue::queued).sum() : 0;
+  }
+
+  /** The time until the next call of {@link #takeDueFrames}. */
+  public synchronized Duration pause() {
+    return ports.values().stream().anyMatch(it -> it.admitsInTurn(nanos.getAsLong()))
+        ? ClientQueue.TURN
+        : ClientQueue.REPETITION;
   }
 
   /** Whether it is an ICMP error by which the guest, as a router, misses a container for TCP. */

@@ -5,7 +5,9 @@ import static vmft.packet.TcpSegment.RST;
 import static vmft.packet.TcpSegment.SYN;
 
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import vmft.packet.Ipv4Packet;
 import vmft.packet.MacAddress;
@@ -34,46 +36,109 @@ class BootHoldTest {
   }
 
   @Test
-  void oneClientKnocksUntilThePortListensAndThenAllFollowInTurn() {
+  void lastClientKnocksUntilThePortListensAndThenAllEnterInTheirOrder() {
     hold.begin();
-    for (int client = 1; client <= 10; client++) {
-      hold.toGuest(syn(client));
+    for (int client = 1; client <= 12; client++) {
+      assertThat(hold.delays(syn(client))).isFalse();
     }
-    assertThat(hold.takeRepetitions()).containsExactly(syn(1));
-    assertThat(hold.takeRepetitions()).containsExactly(syn(1));
+    assertThat(after(ClientQueue.REPETITION)).containsExactly(syn(12));
+    assertThat(after(ClientQueue.TURN)).isEmpty();
+    assertThat(after(ClientQueue.REPETITION)).containsExactly(syn(12));
 
-    assertThat(hold.drops(tcp(PORT, 1, 5, 8, SYN | Segment.ACK))).isFalse();
-    assertThat(afterTimeout()).hasSize(8).startsWith(syn(2));
-    assertThat(hold.takeRepetitions()).containsExactly(syn(10));
-    assertThat(hold.takeRepetitions()).isEmpty();
-    assertThat(afterTimeout()).hasSize(8).startsWith(syn(2));
+    serve(12);
+    assertThat(hold.delays(syn(13))).as("a newcomer").isTrue();
+    assertThat(hold.delays(syn(11))).as("a second attempt").isTrue();
+    assertThat(hold.waitingClients()).isEqualTo(12);
+    assertThat(hold.pause()).isEqualTo(ClientQueue.TURN);
+    assertThat(after(ClientQueue.TURN)).containsExactly(syns(1, 8));
+    assertThat(after(ClientQueue.TURN)).isEmpty();
+
+    IntStream.rangeClosed(1, 3).forEach(this::serve);
+    assertThat(after(ClientQueue.TURN)).containsExactly(syns(9, 11));
+    assertThat(after(ClientQueue.REPETITION)).containsExactly(syns(4, 11));
+    IntStream.rangeClosed(4, 11).forEach(this::serve);
+    assertThat(after(ClientQueue.TURN)).containsExactly(syn(13));
+    assertThat(hold.delays(syn(14))).as("nobody waits").isFalse();
 
     now += BootHold.LIMIT.toNanos();
-    assertThat(hold.takeRepetitions()).isEmpty();
+    assertThat(hold.takeDueFrames()).isEmpty();
+  }
+
+  @Test
+  void clientsThatHaveGoneDelayOthersOnlyBriefly() {
+    hold.begin();
+    IntStream.rangeClosed(1, 100).forEach(it -> hold.delays(syn(it)));
+    serve(100);
+    assertThat(after(ClientQueue.TURN)).containsExactly(syns(1, 8));
+
+    assertThat(after(ClientQueue.MAX_STAY)).contains(syns(9, 16));
+    assertThat(hold.delays(syn(101))).isTrue();
+    now += ClientQueue.ORDERLY.toNanos();
+    assertThat(hold.delays(syn(102))).isFalse();
+  }
+
+  @Test
+  void idleClientsLeaveTheEntranceAfterTheirHandshake() {
+    hold.begin();
+    IntStream.rangeClosed(1, 10).forEach(it -> hold.delays(syn(it)));
+    serve(10);
+    assertThat(after(ClientQueue.TURN)).hasSize(8);
+    for (int client = 1; client <= 8; client++) {
+      hold.drops(welcome(client));
+      hold.delays(tcp(client, PORT, 8, 6, Segment.ACK));
+    }
+
+    assertThat(after(ClientQueue.TURN)).containsExactly(syn(9));
   }
 
   @Test
   void firstDataIsRepeatedUntilTheServersQueueHasTakenItsConnection() {
-    byte[] welcome = tcp(PORT, 1, 5, 8, SYN | Segment.ACK);
     byte[] request = tcp(1, PORT, 8, 6, Segment.ACK, (byte) 'G');
     hold.begin();
-    hold.toGuest(syn(1));
-    assertThat(hold.drops(welcome)).isFalse();
-    hold.toGuest(tcp(1, PORT, 8, 6, Segment.ACK));
-    assertThat(afterTimeout()).as("the guest need not answer that").isEmpty();
+    hold.delays(syn(1));
+    assertThat(hold.drops(welcome(1))).isFalse();
+    hold.delays(tcp(1, PORT, 8, 6, Segment.ACK));
+    assertThat(after(ClientQueue.REPETITION)).as("the guest need not answer that").isEmpty();
 
-    hold.toGuest(request);
-    assertThat(hold.drops(welcome)).isFalse();
-    assertThat(afterTimeout()).containsExactly(request);
+    assertThat(hold.delays(request)).isFalse();
+    assertThat(hold.drops(welcome(1))).isFalse();
+    assertThat(after(ClientQueue.REPETITION)).containsExactly(request);
 
     assertThat(hold.drops(tcp(PORT, 1, 6, 9, Segment.ACK))).isFalse();
-    hold.toGuest(request);
-    assertThat(afterTimeout()).isEmpty();
+    hold.delays(request);
+    assertThat(after(ClientQueue.MAX_STAY)).isEmpty();
   }
 
-  private List<byte[]> afterTimeout() {
-    now += BootHold.ANSWER_TIMEOUT.toNanos();
-    return hold.takeRepetitions();
+  @Test
+  void clientsKeepTheirPlacesThroughASecondBoot() {
+    hold.begin();
+    IntStream.rangeClosed(1, 3).forEach(it -> hold.delays(syn(it)));
+    serve(3);
+    assertThat(after(ClientQueue.TURN)).containsExactly(syns(1, 2));
+
+    hold.begin();
+    assertThat(after(ClientQueue.REPETITION)).containsExactly(syn(2));
+    serve(2);
+    assertThat(after(ClientQueue.TURN)).containsExactly(syn(1));
+  }
+
+  private List<byte[]> after(Duration time) {
+    now += time.toNanos();
+    return hold.takeDueFrames();
+  }
+
+  /** The guest answers a client's SYN, and its server greets that client. */
+  private void serve(int client) {
+    assertThat(hold.drops(welcome(client))).isFalse();
+    assertThat(hold.drops(tcp(PORT, client, 6, 8, Segment.ACK, (byte) '+'))).isFalse();
+  }
+
+  private static byte[] welcome(int client) {
+    return tcp(PORT, client, 5, 8, SYN | Segment.ACK);
+  }
+
+  private static byte[][] syns(int first, int last) {
+    return IntStream.rangeClosed(first, last).mapToObj(BootHoldTest::syn).toArray(byte[][]::new);
   }
 
   private static byte[] syn(int clientPort) {

@@ -52,7 +52,7 @@ public record Network(
     this(cable, unplug, List::of);
   }
 
-  Reach reach(DiskAttachment disk, ReplicaState state) {
+  Reach reach(DiskAttachment disk, ReplicaState state, BootHold hold) {
     Optional<HostPort> port = cable instanceof HostPort it ? Optional.of(it) : Optional.empty();
     return new Reach(
         cable != null && cable.isConnected(),
@@ -65,7 +65,8 @@ public record Network(
             .orElse(null),
         disk.report().orElse(null),
         port.map(HostPort::contact).orElse(null),
-        port.flatMap(HostPort::gap).orElse(null));
+        port.flatMap(HostPort::gap).orElse(null),
+        hold.waitingClients());
   }
 
   World world(GuestConsole console, Mailbox mail, BootHold hold) {

@@ -11,6 +11,7 @@ import vmft.control.ControlSocket;
 import vmft.control.ReplicaReport;
 import vmft.core.Daemon;
 import vmft.core.Program;
+import vmft.core.TimeLimit;
 import vmft.event.EventSink;
 import vmft.image.GuestFiles;
 import vmft.machine.Machine;
@@ -44,7 +45,7 @@ public record ReplicaSetup(
   private static final String BY_HOSTS =
       Program.named("a free host joins by itself; ./vmft status says whether there is one");
 
-  private static final Duration PARTNER_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration PARTNER_TIMEOUT = TimeLimit.ofSeconds(2);
 
   /** Who reads the events. */
   public enum Audience {
@@ -110,14 +111,7 @@ public record ReplicaSetup(
   public ReplicaEnd run(PreparedMachine prepared, Steps steps, Starter starter)
       throws InterruptedException {
     BootHold hold = new BootHold(System::nanoTime);
-    NetworkInput input =
-        new NetworkInput(frame -> {
-          boolean isForged = Mailbox.isForged(frame);
-          if (!isForged) {
-            hold.toGuest(frame);
-          }
-          return isForged;
-        });
+    NetworkInput input = new NetworkInput(frame -> Mailbox.isForged(frame) || hold.delays(frame));
     WaitingClients clients = new WaitingClients(hold, input::fromHost);
     Mailbox mail = new Mailbox(input::fromHost, clients::onBoot);
     steps.reportBootsTo(clients::onBoot);
@@ -133,7 +127,7 @@ public record ReplicaSetup(
         Tracing tracing = new Tracing(trace, watch.sink());
         ReplicaControl control =
             new ReplicaControl(prepared, connectionOptions, watch, supervised, mail)) {
-      control.describe(state -> network.reach(disk, state), opened.address());
+      control.describe(state -> network.reach(disk, state, hold), opened.address());
       World world =
           disk.addTo(network.world(opened, mail, hold))
               .answering(control)

@@ -27,8 +27,8 @@ final class WaitingClients implements AutoCloseable {
 
   private void repeat() {
     do {
-      LockSupport.parkNanos(BootHold.TICK.toNanos());
-      hold.takeRepetitions().forEach(guest);
+      LockSupport.parkNanos(hold.pause().toNanos());
+      hold.takeDueFrames().forEach(guest);
     } while (continues());
   }
 

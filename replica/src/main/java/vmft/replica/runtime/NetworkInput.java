@@ -19,17 +19,18 @@ public final class NetworkInput implements Consumer<byte[]> {
 
   private final List<ReplicaAgent.Deposit> early = new ArrayList<>();
   private Consumer<ReplicaAgent.Deposit> replica = early::add;
-  private final Predicate<byte[]> isForged;
+  private final Predicate<byte[]> isKeptOut;
 
   public NetworkInput() {
     this(frame -> false);
   }
 
   /**
-   * @param isForged whether a frame is one that only this host may send; see {@link #fromHost}
+   * @param isKeptOut whether a frame has to wait, or is one that only this host may send; see
+   *     {@link #fromHost}
    */
-  public NetworkInput(Predicate<byte[]> isForged) {
-    this.isForged = isForged;
+  public NetworkInput(Predicate<byte[]> isKeptOut) {
+    this.isKeptOut = isKeptOut;
   }
 
   synchronized void connect(Consumer<ReplicaAgent.Deposit> deposits) {
@@ -40,7 +41,7 @@ public final class NetworkInput implements Consumer<byte[]> {
 
   @Override
   public void accept(byte[] frame) {
-    if (!isForged.test(frame)) {
+    if (!isKeptOut.test(frame)) {
       fromHost(frame);
     }
   }

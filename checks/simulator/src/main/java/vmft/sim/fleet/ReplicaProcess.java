@@ -89,6 +89,11 @@ final class ReplicaProcess extends Task implements MachineController.Runner, Sup
   }
 
   @Override
+  public boolean givesHeadStart() {
+    return world.givesHeadStart;
+  }
+
+  @Override
   public void onSpare(String line) {
     world.tell(this, line);
   }

@@ -374,7 +374,7 @@ abstract class SimReplica implements LocalReplica, ReplicaLifecycle.Loader {
   final ReplicaReport report() {
     String machine = process.records().key(truth.name).name();
     VolumeReport volume = new VolumeReport(Equipment.VOLUME_BYTES, 0, null);
-    Reach reach = new Reach(true, List.of(), null, storeReport(), null, volume, null, null);
+    Reach reach = new Reach(true, List.of(), null, storeReport(), null, volume, null, null, 0);
     return new ReplicaReport(
         null,
         0,

@@ -182,6 +182,11 @@ public final class Agent implements MachineController.Runner {
   }
 
   @Override
+  public boolean givesHeadStart() {
+    return !rehearsed;
+  }
+
+  @Override
   public void onSpare(String line) {
     run.setup().events().accept(Event.note(Facts.Topic.SPARE, line));
   }

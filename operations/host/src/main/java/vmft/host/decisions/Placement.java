@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import vmft.core.TimeLimit;
 import vmft.host.decisions.NextStep.Reason;
 import vmft.host.decisions.NextStep.Start;
 import vmft.host.decisions.NextStep.Wait;
@@ -57,28 +58,28 @@ public record Placement(
     boolean leaving) {
 
   /** How long each host is given to act before the next one in turn does. */
-  public static final Duration START_TURN = Duration.ofSeconds(5);
+  public static final Duration START_TURN = TimeLimit.ofSeconds(5);
 
   /** How long each host is given to start a backup, for which it first fetches the guest. */
-  public static final Duration JOIN_TURN = Duration.ofSeconds(10);
+  public static final Duration JOIN_TURN = TimeLimit.ofSeconds(10);
 
   /** How long a host is given if it is up, and has a store or saved memory to load. */
-  public static final Duration RECOVERY = Duration.ofSeconds(20);
+  public static final Duration RECOVERY = TimeLimit.ofSeconds(20);
 
   /** The time for the claim of a backup that has joined too late to be recorded. */
   private static final Duration LAST_CLAIM = Duration.ofMillis(900);
 
   /** How long a command that replaces a machine is given between the power-off and its boot. */
-  private static final Duration COMMAND = Duration.ofSeconds(15);
+  private static final Duration COMMAND = TimeLimit.ofSeconds(15);
 
   /** How long a host is given to boot such a command's guest. After that, the old guest boots. */
-  public static final Duration REPLACEMENT = Duration.ofMinutes(1);
+  public static final Duration REPLACEMENT = TimeLimit.ofMinutes(1);
 
   /** The longest wait for a host with a recent copy of the volume. */
   public static final Duration MAX_WAIT_FOR_COPY = Duration.ofMinutes(1);
 
   /** The longest time for which services boot without a backup; see {@link #isHeadStart}. */
-  public static final Duration HEAD_START = Duration.ofSeconds(20);
+  public static final Duration HEAD_START = TimeLimit.ofSeconds(20);
 
   /** What a gigabit link carries. */
   private static final long COPIED_PER_SECOND = 100 << 20;
@@ -242,29 +243,30 @@ public record Placement(
    * Whether a host whose replica would start cold still lets the services boot alone. A backup that
    * joins during the boot has to replay it, and doubles the time until they answer.
    *
-   * <p>The first host in turn waits until a service runs or fails, at most for {@link #HEAD_START}.
-   * The turns of the others begin after that limit, so that only one host starts the first backup.
+   * <p>The first host in turn waits until a service runs or fails, and has taken the clients that
+   * have waited for it, at most for {@link #HEAD_START}. The turns of the others begin after that
+   * limit, so that only one host starts the first backup.
    *
+   * @param place of this host among the candidates, from 0
    * @param hadPartner whether the live replica has ever had a backup
    * @param services what the guest has reported to the live replica
    * @param vacant for how long this host has seen the machine without a backup
    */
   public static boolean isHeadStart(
-      Fleet fleet,
       MachineRecord machine,
-      String host,
+      int place,
       boolean hadPartner,
       Optional<ServicesReport> services,
+      int waitingClients,
       Duration vacant) {
     if (hadPartner || !machine.wasBooted() || !machine.blueprint().orElseThrow().hasServices()) {
       return false;
     }
-    int place = fleet.candidates(machine).indexOf(host);
     boolean serviceRuns =
         services.stream()
             .flatMap(it -> it.services().stream())
             .anyMatch(it -> it.runs() || it.hasProblem());
-    return !(place == 0 && serviceRuns)
+    return !(place == 0 && serviceRuns && waitingClients == 0)
         && vacant.compareTo(HEAD_START.plus(JOIN_TURN.multipliedBy(Math.max(0, place)))) < 0;
   }
 

@@ -64,6 +64,9 @@ public final class MachineController {
      */
     Promise<Boolean> standBy(HostAndPort live, Blueprint blueprint, boolean hasGuest);
 
+    /** See {@link Supervisor.Host#givesHeadStart}. It must not block. */
+    boolean givesHeadStart();
+
     /** Tells the operator that this host is a spare. It must not block. */
     void onSpare(String line);
 
@@ -103,6 +106,9 @@ public final class MachineController {
 
   /** Whether the last replica here has ended with an error. */
   private boolean hasFailed;
+
+  /** Whether this process is older than the machine's start, as after a power cut. */
+  private boolean hasAwaitedStart;
 
   /** The present interval of polling, which is shorter than usual right after a failure. */
   private Duration poll = POLL;
@@ -194,6 +200,15 @@ public final class MachineController {
     // memory, which may have changed the order of the hosts since.
     Observation judged = invited || local.hasGuest() ? seen : seen.afterAllTurns();
     NextStep step = context.decisions().nextStep(judged, local, invited, shuttingDown);
+    hasAwaitedStart |= seen.holder().isEmpty();
+    // Its supervisor could not give the head start. It is ready, so it needs no turn after that.
+    if (step instanceof NextStep.Join
+        && hasAwaitedStart
+        && !invited
+        && runner.givesHeadStart()
+        && seen.isHeadStart(0)) {
+      return loop.run(runner::dropPreloaded).then(_ -> pause(POLL));
+    }
     boolean mayRecover =
         step instanceof NextStep.Recover
             || step instanceof NextStep.Report

@@ -35,6 +35,14 @@ public record Observation(
     return description().blueprint();
   }
 
+  /** See {@link Placement#isHeadStart}. The holder must have answered. */
+  boolean isHeadStart(int place) {
+    boolean hadPartner = holder.orElseThrow().partner() != null;
+    int waitingClients = holder.map(ReplicaReport::reach).map(Reach::waitingClients).orElse(0);
+    return Placement.isHeadStart(
+        machine, place, hadPartner, holder.map(ReplicaReport::services), waitingClients, vacant);
+  }
+
   /** Returns the used bytes of the running machine's volume, or 0 if that is unknown. */
   long usedBytes() {
     return holder.map(Observation::usedBytes).orElse(0L);

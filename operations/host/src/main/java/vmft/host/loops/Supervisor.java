@@ -8,7 +8,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import vmft.channel.HostAndPort;
-import vmft.control.ReplicaReport;
 import vmft.control.ReplicaRequest;
 import vmft.control.ReplicaRequest.Kind;
 import vmft.host.decisions.Advice;
@@ -325,15 +324,9 @@ public final class Supervisor {
     }
 
     private boolean isHeadStart(Observation seen) {
-      return seen.holder().isPresent()
-          && host.givesHeadStart()
-          && Placement.isHeadStart(
-              seen.fleet(),
-              seen.machine(),
-              files.host(),
-              seen.holder().get().partner() != null,
-              seen.holder().map(ReplicaReport::services),
-              seen.vacant());
+      return host.givesHeadStart()
+          && seen.holder().isPresent()
+          && seen.isHeadStart(seen.fleet().candidates(seen.machine()).indexOf(files.host()));
     }
 
     private Promise<Void> launch() {

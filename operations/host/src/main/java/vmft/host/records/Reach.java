@@ -16,6 +16,7 @@ import vmft.replica.Durability;
  * @param contact how well its host reaches the network of its address or bridge; null without
  *     those, and if its release does not say
  * @param networkGap what keeps clients from the machine although it is connected; null if nothing
+ * @param waitingClients those that a boot has held back, and that the guest has not taken yet
  */
 public record Reach(
     boolean connected,
@@ -25,7 +26,8 @@ public record Reach(
     String addressWarning,
     VolumeReport volume,
     Contact contact,
-    String networkGap) {
+    String networkGap,
+    int waitingClients) {
   /**
    * @param fault why the host does not publish the ports for this replica; null if it does
    */
@@ -37,7 +39,7 @@ public record Reach(
 
   public Reach(
       boolean connected, List<Gateway> gateways, String diskFault, Durability.Report store) {
-    this(connected, gateways, diskFault, store, null, null, null, null);
+    this(connected, gateways, diskFault, store, null, null, null, null, 0);
   }
 
   /** Describes a replica without a store. */
@@ -47,7 +49,15 @@ public record Reach(
 
   public Reach with(Durability.Report report) {
     return new Reach(
-        connected, gateways, diskFault, report, addressWarning, volume, contact, networkGap);
+        connected,
+        gateways,
+        diskFault,
+        report,
+        addressWarning,
+        volume,
+        contact,
+        networkGap,
+        waitingClients);
   }
 
   /**

@@ -29,14 +29,19 @@ class HeadStartTest {
    * @param state of the only service; null if the guest has reported nothing
    */
   private static boolean waits(Situation at, int place, String state, long vacantSeconds) {
+    return waits(at, place, state, 0, vacantSeconds);
+  }
+
+  private static boolean waits(
+      Situation at, int place, String state, int clients, long vacantSeconds) {
     return Placement.isHeadStart(
-        at.fleet(),
         at.machine(),
-        at.fleet().candidates(at.machine()).get(place),
+        place,
         false,
         Optional.ofNullable(state)
             .map(it -> new ServicesReport.Service(ServicesReport.ONLY, it, "", 0))
             .map(it -> new ServicesReport(0, 0, 0, List.of(it), List.of())),
+        clients,
         Duration.ofSeconds(vacantSeconds));
   }
 
@@ -50,6 +55,12 @@ class HeadStartTest {
   })
   void firstHostWaitsUntilAServiceRunsOrTheLimitPasses(String state, long seconds, boolean waits) {
     assertThat(waits(booted(SERVICES), 0, state, seconds)).isEqualTo(waits);
+  }
+
+  @Test
+  void waitingClientsComeFirstUntilTheLimit() {
+    assertThat(waits(booted(SERVICES), 0, "running", 1, 19)).isTrue();
+    assertThat(waits(booted(SERVICES), 0, "running", 1, 20)).isFalse();
   }
 
   @Test
@@ -71,9 +82,7 @@ class HeadStartTest {
   @Test
   void lostBackupIsReplacedAtOnce() {
     Situation at = booted(SERVICES);
-    assertThat(
-            Placement.isHeadStart(
-                at.fleet(), at.machine(), "b", true, Optional.empty(), Duration.ZERO))
+    assertThat(Placement.isHeadStart(at.machine(), 0, true, Optional.empty(), 0, Duration.ZERO))
         .isFalse();
   }
 }

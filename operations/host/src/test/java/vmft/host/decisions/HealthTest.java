@@ -232,7 +232,7 @@ class HealthTest {
                 at.status(state),
                 Optional.of(
                     new Reach(
-                        contact != Contact.NONE, null, null, null, null, null, contact, gap)));
+                        contact != Contact.NONE, null, null, null, null, null, contact, gap, 0)));
     Health health =
         Health.of(
             at.machine(),

@@ -98,7 +98,7 @@ class ReturningHostTest {
   void statusSaysHowFarTheJoinHasCome() {
     VolumeReport.Join join = VolumeReport.Join.after(10_000_000_000L, 1L << 30, 3L << 30);
     Reach reach =
-        new Reach(true, List.of(), null, null, null, new VolumeReport(0, 0, join), null, null);
+        new Reach(true, List.of(), null, null, null, new VolumeReport(0, 0, join), null, null, 0);
     Health.Sighting live =
         new Health.Sighting(at.status(ReplicaState.ADDING_BACKUP), Optional.of(reach));
     Health.Evidence seen =
