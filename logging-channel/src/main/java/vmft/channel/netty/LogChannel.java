@@ -55,6 +55,9 @@ public final class LogChannel {
 
   private static final int HEARTBEAT_KEY_BYTES = 32;
 
+  /** The traffic from which encryption is worth C2. A join has more, and a question far less. */
+  private static final long BULK_BYTES = 256 << 10;
+
   /**
    * Receives the events of a channel, one at a time on its network thread. Implementations must
    * hand them over and return.
@@ -103,9 +106,6 @@ public final class LogChannel {
     this.encoder = new Frames.Encoder(term);
     this.decoder = new Frames.Decoder(term);
     this.encrypted = connection.pipeline().get(SslHandler.class) != null;
-    if (encrypted) {
-      LateProfiling.end();
-    }
     this.peer = peer == null ? "a disconnected peer" : Sockets.format(peer);
     // When a write fails because the peer has died, what it sent before must still be read.
     connection.config().setAutoClose(false);
@@ -187,9 +187,16 @@ public final class LogChannel {
     return frame.length <= MAX_DIRECT_BYTES && queuedBytes.get() == 0;
   }
 
+  private void count(AtomicLong total, int bytes) {
+    long before = total.getAndAdd(bytes);
+    if (encrypted && before < BULK_BYTES && before + bytes >= BULK_BYTES) {
+      LateProfiling.end();
+    }
+  }
+
   private void onWritten(int bytes, boolean success) {
     if (success) {
-      bytesSent.addAndGet(bytes);
+      count(bytesSent, bytes);
     }
     if (queuedBytes.addAndGet(-bytes) <= WRITABLE_AT_BYTES && full) {
       full = false;
@@ -293,7 +300,7 @@ public final class LogChannel {
   private final class Receiver extends ByteToMessageDecoder {
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) throws Exception {
-      bytesReceived.addAndGet(((ByteBuf) bytes).readableBytes());
+      count(bytesReceived, ((ByteBuf) bytes).readableBytes());
       super.channelRead(context, bytes);
     }
 

@@ -22,6 +22,7 @@ import vmft.host.ExportArgument;
 import vmft.host.HostService;
 import vmft.host.Standby;
 import vmft.host.commands.HostDrain;
+import vmft.linux.LateProfiling;
 import vmft.tls.TlsSettings;
 
 /** Runs the {@link HostService} until the process ends. */
@@ -115,6 +116,7 @@ final class HostCommand extends Subcommand {
   @Override
   public Integer call() throws InterruptedException {
     Duration silenceLimit = protocol.settings().silence().limit();
+    LateProfiling.begin();
     TlsSettings.ignoreSystemAuthorities();
     events.watchStdin();
 

@@ -15,6 +15,7 @@ import vmft.host.decisions.UpRequest;
 import vmft.host.files.FolderLock;
 import vmft.host.records.Blueprint;
 import vmft.host.records.MachineRecord;
+import vmft.linux.LateProfiling;
 import vmft.local.EmbeddedHosts;
 import vmft.local.LocalMachine;
 import vmft.local.LocalMachine.Owner;
@@ -141,6 +142,7 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
 
   private int inForeground(LocalMachine machine, FolderLock lock)
       throws IOException, InterruptedException {
+    LateProfiling.begin(); // the guest is built, which may have needed C2
     Path folder = logs.orElse(machine.logs());
     LocalHostOptions options = LocalHostOptions.of(machine, up.command().spec);
     LocalReplicas replicas = options.replicas(machine, folder, this::replicaOptions);
