@@ -142,9 +142,10 @@ fail() {
 
 # has_printed LINE: a number must stand alone, because most error messages have digits.
 has_printed() {
+  local parts IFS=
   case $1 in
     +([0-9])) grep -aqx "[[:space:]]*$1[[:space:]]*" "$output" ;;
-    *) [[ $(tr -d '\0' <"$output") == *${1//…/*}* ]] ;;
+    *) mapfile -d '' parts <"$output" && [[ "${parts[*]-}" == *${1//…/*}* ]] ;;
   esac
 }
 

@@ -78,6 +78,7 @@ final class GuideRun {
         JavaCommand.of(List.of(), List.of()).stream()
             .map(word -> "'" + word + "'")
             .collect(Collectors.joining(" "));
+    String relayed = command.replaceFirst("'-XX:AOTCache=[^']*'", ""); // as in java.sh
     String plain = "env -u VMFT_JAVA_OPTS -u VMFT_EXTRA_JAVA_OPTS -u VMFT_CLASSPATH '" + VMFT + "'";
     String optimising =
         "env ${VMFT_JAVA_OPTS:+\"VMFT_JAVA_OPTS=$VMFT_JAVA_OPTS -XX:TieredStopAtLevel=4\"} ";
@@ -87,9 +88,13 @@ final class GuideRun {
             """
             #!/bin/sh
             [ "$1" != image ] || exec '%s' "$@"
+            case $1 in status | ps | logs | exec) exec %s "$@" ;; esac
             exec %s "$@"
             """
-                .formatted(VMFT, measures ? plain : runsLong ? optimising + command : command));
+                .formatted(
+                    VMFT,
+                    measures ? plain : relayed,
+                    measures ? plain : runsLong ? optimising + command : command));
     return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 }
