@@ -17,6 +17,7 @@ import vmft.cluster.Cluster;
 import vmft.cluster.Pair;
 
 /** Mistakes of users: each gets one line that says what to do, and a documented exit code. */
+@Tag("slow")
 class BadInputTest {
   private static final String GROUP = "t1=127.0.0.1:7,t2=127.0.0.1:8,t3=127.0.0.1:9";
 

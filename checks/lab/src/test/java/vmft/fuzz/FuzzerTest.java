@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.reflect.Proxy;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.riscv64.RiscvBus;
 import vmft.riscv64.RiscvEngine;
 import vmft.riscv64.jit.JitEngine;
 
+@Tag("slow")
 class FuzzerTest {
 
   /** An engine that never notices interrupts. */

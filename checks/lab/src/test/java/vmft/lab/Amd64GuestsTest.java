@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +18,7 @@ import vmft.machine.Architecture;
 import vmft.setup.Engine;
 
 /** The bare-metal guests for amd64, as {@code --arch} selects them. */
+@Tag("slow")
 class Amd64GuestsTest {
   @TempDir private Path folder;
 

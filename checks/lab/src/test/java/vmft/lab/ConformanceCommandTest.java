@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import vmft.json.Json;
 import vmft.setup.Guests;
 
 /** Covers every possible result of a test program. */
+@Tag("slow")
 class ConformanceCommandTest {
   private static final Path PROGRAMS = Guests.resolve("hello").resolveSibling("conformance");
   private static final String LIMIT = "--limit=200000";

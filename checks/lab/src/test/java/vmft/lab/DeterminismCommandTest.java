@@ -19,6 +19,7 @@ import vmft.playback.ReplayResult;
 import vmft.setup.Guests;
 import vmft.trace.TraceReader;
 
+@Tag("slow")
 class DeterminismCommandTest {
   private static final Path IMAGE = Guests.resolve("hello");
 
@@ -35,7 +36,6 @@ class DeterminismCommandTest {
   }
 
   @Test
-  @Tag("slow")
   void blamesLogWhenReplaysAgree() throws IOException {
     Path trace = folder.resolve("hello");
     assertThat(

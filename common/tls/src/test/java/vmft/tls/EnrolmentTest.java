@@ -17,6 +17,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import vmft.core.FreePorts;
 import vmft.tls.Hosts.Host;
 
 @Timeout(120)
+@Tag("slow")
 class EnrolmentTest {
   private static final Duration HOUR = Duration.ofHours(1);
   private static final Host B = new Host("b", "10.0.0.2");

@@ -13,6 +13,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +21,7 @@ import picocli.CommandLine;
 import vmft.setup.Guests;
 
 /** Unusable guests end with exit code 2 and one line that says why. */
+@Tag("slow")
 class BadGuestTest {
   private static final int IMAGE_BYTES = 1024;
 

@@ -31,6 +31,7 @@ import vmft.nbd.store.BlockStore;
 import vmft.nbd.store.FileStore;
 import vmft.tls.TlsSettings;
 
+@Tag("slow")
 final class DiskCommandTest {
   @TempDir private Path folder;
   private Path image;
@@ -174,7 +175,6 @@ final class DiskCommandTest {
   }
 
   @Test
-  @Tag("slow")
   void reportsMissingSourceAndServer() {
     assertThat(run(ExitStatus.USAGE, "disk", "level", copy.toString(), image.toString()))
         .hasLineCount(1)

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,6 +17,7 @@ import picocli.CommandLine;
 import vmft.setup.TestGuests;
 
 /** Commands that run a guest on two CPU engines. */
+@Tag("slow")
 class EnginesTest {
   private final StringWriter out = new StringWriter();
   @TempDir private Path folder;

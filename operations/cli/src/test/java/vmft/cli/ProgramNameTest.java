@@ -10,11 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Users of a package type {@code vmft}, so no text may send them to {@code ./vmft}. */
+@Tag("slow")
 class ProgramNameTest {
   /** Comments, and the text blocks and strings that get the program's name at run time. */
   private static final Pattern HARMLESS =

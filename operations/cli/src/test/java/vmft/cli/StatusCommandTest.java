@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.control.ControlSocket;
 import vmft.control.ReplicaReport;
@@ -25,6 +26,7 @@ import vmft.protocol.Roster;
 import vmft.replica.ReplicaStatus;
 
 /** What operators read about running machines, and how commands reach them. */
+@Tag("slow")
 class StatusCommandTest {
   private static final long PROCESS = ProcessHandle.current().pid();
   private static final Duration PATIENCE = Duration.ofMinutes(1);

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.debug.Debugger.Reason;
@@ -22,6 +23,7 @@ import vmft.riscv64.HartState;
 import vmft.setup.TestGuests;
 import vmft.trace.TraceReader;
 
+@Tag("slow")
 class DebuggerTest {
   private static final DigestSchedule DIGESTS = DigestSchedule.every(200_000);
   private static final int WORDS = 32;

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.inspect.Recordings;
 import vmft.log.LogEntry;
@@ -25,6 +26,7 @@ import vmft.trace.TraceReader;
 /**
  * Whatever gdb does, each position of a recording has one state, and the end is the recorded one.
  */
+@Tag("slow")
 class RandomCommandsTest {
   /** {@code -Dvmft.minutes=60} searches for an hour. */
   private static final Duration TIME = Duration.ofMinutes(Integer.getInteger("vmft.minutes", 0));

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.log.LogEntry;
@@ -26,6 +27,7 @@ import vmft.replay.Output;
 import vmft.setup.TestGuests;
 import vmft.trace.TraceReader;
 
+@Tag("slow")
 class OfflineReplayTest {
   private static final DigestSchedule DIGESTS = DigestSchedule.every(10_000);
   private static final OptionalLong UNDISTURBED = OptionalLong.empty();

@@ -19,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +62,7 @@ import vmft.testing.Wait;
 import vmft.trace.TraceHeader;
 
 /** Real machines in real folders. The simulator covers power cuts, and pairs of replicas. */
+@Tag("slow")
 class StoreTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final Checkpoint START = new Checkpoint(0, 0, 0);

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,6 +46,7 @@ import vmft.volume.CheckedImage;
 import vmft.volume.OtherCopies;
 
 @Timeout(60)
+@Tag("slow")
 class VolumeTest {
   private static final HostAndPort ANY_PORT = HostAndPort.parse("127.0.0.1:0");
   private static final int MIB = 1 << 20;

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.tls.TlsSettings;
 
 /** Seeded runs of the client against a {@link WeakServer}. */
+@Tag("slow")
 final class ClientStormTest {
   private static final int SEEDS = Integer.getInteger("vmft.storms", 1000);
   private static final int STEPS = 400;

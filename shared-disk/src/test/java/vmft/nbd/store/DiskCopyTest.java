@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -28,6 +29,7 @@ import vmft.nbd.store.DiskCopy.Progress;
 import vmft.nbd.wire.ChunkPayload.Extent;
 import vmft.testing.Wait;
 
+@Tag("slow")
 final class DiskCopyTest {
   private static final int BLOCK = BlockDigest.BLOCK_BYTES;
 

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.core.Term;
@@ -21,6 +22,7 @@ import vmft.tas.TestAndSet.Verdict;
 import vmft.tls.TlsSettings;
 
 /** A replica that lost its power while it wrote to its log. */
+@Tag("slow")
 class TornEntryTest {
   private static final int BLOCK = 512;
 

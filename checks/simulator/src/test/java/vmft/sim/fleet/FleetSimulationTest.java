@@ -52,6 +52,7 @@ import vmft.sim.fleet.FleetSimulation.Focus;
 import vmft.tas.Reached;
 
 /** The real decisions pass, and every checker finds a bug that is planted in them. */
+@Tag("slow")
 class FleetSimulationTest {
   private static final int SEEDS = 300;
 
@@ -71,7 +72,6 @@ class FleetSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void fleetsKeepTheirPromises() {
     List<Report> reports = LongStream.rangeClosed(1, SEEDS).mapToObj(it -> run(it)).toList();
 
@@ -592,7 +592,6 @@ class FleetSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void findsLastReplicaThatEndsWithoutSaving() {
     assertFinds(
         Truth.ORDERLY,
@@ -808,7 +807,6 @@ class FleetSimulationTest {
   }
 
   @Test
-  @Tag("slow")
   void findsSpareThatNeverJoins() {
     assertFinds(
         Inspector.RECOVERY,

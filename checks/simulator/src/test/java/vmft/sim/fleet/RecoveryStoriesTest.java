@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import vmft.host.decisions.Adoption;
 import vmft.host.decisions.NextStep;
@@ -31,6 +32,7 @@ import vmft.sim.SimRandom;
  * Faults and commands in a fixed order, on the real loops and under all checkers. The seed decides
  * only the timing.
  */
+@Tag("slow")
 class RecoveryStoriesTest {
   private static final String NAME = "bank";
   private static final Map<Setting, String> VOLUME = Map.of(Setting.VOLUME, "/data:1G");

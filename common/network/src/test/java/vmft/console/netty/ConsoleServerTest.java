@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.console.ConsoleHistory;
@@ -28,6 +29,7 @@ import vmft.tls.TlsSettings;
 
 /** Connects clients to servers over TCP. {@link Machine} plays the replicas. */
 @SuppressWarnings("AddressSelection") // literals: nothing is looked up
+@Tag("slow")
 class ConsoleServerTest {
   private static final InetSocketAddress ANY = new InetSocketAddress("127.0.0.1", 0);
 

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.channel.HostAndPort;
@@ -36,6 +37,7 @@ import vmft.tls.Hosts;
 import vmft.tls.TlsSettings;
 
 /** Host b fetches the real files of a stopped machine from host a. */
+@Tag("slow")
 class CopyServerTest {
   private static final int BYTES = (32 << 20) + 1_000_448;
   private static final TlsSettings TLS = TlsSettings.LOCAL_ONLY;

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import vmft.service.Application;
@@ -24,6 +25,7 @@ import vmft.service.image.Image;
  * Runs the decisions of the guest's supervisor on this host, with the plan of a Compose file.
  * {@code src/test/c/decisions.c} explains the scripts.
  */
+@Tag("slow")
 final class SupervisorTest {
   private static final String SOURCES = "../../guest-images/runtime/programs/";
   private static final String COMPILER =
