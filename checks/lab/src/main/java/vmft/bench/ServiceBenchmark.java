@@ -281,7 +281,6 @@ record ServiceBenchmark(
             sheet(load).add(contender + meter.suffix, meter.unit, cost);
           }
         });
-        countSystemCalls(client, load, result.rate);
       } catch (ClusterException e) {
         if (!Lineup.isQemu(contender)) { // its failure must not cost the other figures
           throw e;
@@ -290,19 +289,6 @@ record ServiceBenchmark(
             .note(
                 load.name() + " has no figure for " + contender + ", where its client has failed");
       }
-    }
-  }
-
-  private void countSystemCalls(ServiceClient client, Load load, double expectedRate)
-      throws IOException, InterruptedException {
-    try (SystemCalls calls = SystemCalls.start(servers()).orElse(null)) {
-      if (calls == null) {
-        sheet(load).note("to count system calls, install linux-perf and run this as root");
-        return;
-      }
-      long requests = (long) Math.ceil(2 * expectedRate);
-      double made = service.requestsMade(client.apply(load, 2, requests), 2, requests);
-      sheet(load).add(client.server().name() + ", system calls", "", calls.total() / made);
     }
   }
 
