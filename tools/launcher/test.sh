@@ -3,7 +3,7 @@
 
 test_usage() {
   cat <<'TEXT'
-Usage: ./vmft test [MAVEN-OPTION]...               The quick tests of every module, with a real takeover. About 3 minutes.
+Usage: ./vmft test [MAVEN-OPTION]...               The quick tests of every module, with a real takeover.
        ./vmft test --lint                          Format, Error Prone, Javadoc, ShellCheck and Pyflakes.
        ./vmft test --slow [MAVEN-OPTION]...        Tests that take long, or need root or programs such as gdb.
        ./vmft test --end-to-end [MAVEN-OPTION]...  Tests with whole clusters, Linux guests and earlier releases.
@@ -114,7 +114,7 @@ test_one() {
   prepare_tests
   # Such a test may call the launcher, which would wait for this command's lock before it builds.
   if (cd "$VMFT_HOME" && xargs grep -qE '@Tag\("(campaign|end-to-end)' <<<"$files"); then build_stale guests java; fi
-  ! is_fresh tests || options=(-Dmaven.compiler.useIncrementalCompilation=false) # see run_suite
+  ! is_fresh tests || options=(-Dmaven.compiler.useIncrementalCompilation=false -Dmaven.resources.skip=true) # see run_suite
   export_test_command
   maven --no-transfer-progress -Dvmft.quick -pl "$modules" -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest.without=none \
     "${options[@]}" test -Dtest="$1" "${@:2}" 9<&-
