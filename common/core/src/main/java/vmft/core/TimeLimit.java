@@ -8,7 +8,7 @@ import java.time.Duration;
  * No guarantee depends on them.
  */
 public final class TimeLimit {
-  /** From 1 to 9; the launcher refuses other values. */
+  /** The multiplier of every limit, from 1 to 9. The launcher refuses other values. */
   private static final int FACTOR =
       Integer.parseInt(System.getenv().getOrDefault("VMFT_TIME_FACTOR", "1"));
 

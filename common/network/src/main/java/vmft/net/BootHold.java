@@ -128,8 +128,8 @@ public final class BootHold {
   /** The time until the next call of {@link #takeDueFrames}. */
   public synchronized Duration pause() {
     return ports.values().stream().anyMatch(it -> it.admitsInTurn(nanos.getAsLong()))
-        ? ClientQueue.TURN
-        : ClientQueue.REPETITION;
+        ? ClientQueue.TURN_INTERVAL
+        : ClientQueue.RETRY_INTERVAL;
   }
 
   /** Whether it is an ICMP error by which the guest, as a router, misses a container for TCP. */

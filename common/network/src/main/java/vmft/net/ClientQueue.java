@@ -16,20 +16,20 @@ import vmft.packet.TcpFrame;
  */
 final class ClientQueue {
   /** The interval at which clients enter. It is also the time for a request after a handshake. */
-  static final Duration TURN = Duration.ofMillis(20);
+  static final Duration TURN_INTERVAL = Duration.ofMillis(20);
 
   /** The interval at which the guest gets a frame that it has not answered. */
-  static final Duration REPETITION = Duration.ofMillis(200);
+  static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
   /**
-   * For how long after its first answer a port keeps the order. Every client has retried by then.
+   * The time after its first answer in which a port keeps the order. All clients retry within it.
    */
-  static final Duration ORDERLY = Duration.ofSeconds(20);
+  static final Duration ORDERLY_PERIOD = Duration.ofSeconds(20);
 
   /** The longest time for which a client keeps its place in the entrance. It may have gone. */
   static final Duration MAX_STAY = Duration.ofSeconds(1);
 
-  /** The clients that enter at the same time. Small servers queue no more. */
+  /** The most clients that enter at the same time. Small servers queue no more. */
   static final int ENTRANCE = 8;
 
   private enum Stage {
@@ -77,7 +77,7 @@ final class ClientQueue {
     return clients.size();
   }
 
-  /** The port no longer listens. Only clients without an answer can still use their SYN. */
+  /** Starts over at a boot. It keeps the clients without an answer, whose SYN is still valid. */
   void onBoot() {
     listens = false;
     clients.values().removeIf(it -> it.stage == Stage.WELCOMED || it.stage == Stage.ASKING);
@@ -90,7 +90,7 @@ final class ClientQueue {
   }
 
   private boolean isOrderly(long now) {
-    return listens && now - listensSince < ORDERLY.toNanos();
+    return listens && now - listensSince < ORDERLY_PERIOD.toNanos();
   }
 
   int queued() {
@@ -125,7 +125,7 @@ final class ClientQueue {
     Client client = clients.get(port);
     if (client != null && (client.stage == Stage.QUEUED || client.stage == Stage.KNOCKING)) {
       client.firstByte = firstByte;
-      client.enter(Stage.WELCOMED, now, REPETITION);
+      client.enter(Stage.WELCOMED, now, RETRY_INTERVAL);
     }
   }
 
@@ -136,7 +136,7 @@ final class ClientQueue {
       return;
     }
     if (segment.payloadBytes() == 0) {
-      client.enter(Stage.WELCOMED, now, TURN);
+      client.enter(Stage.WELCOMED, now, TURN_INTERVAL);
     } else {
       client.frame = segment.bytes().clone();
       client.enter(Stage.ASKING, now, MAX_STAY);
@@ -148,11 +148,14 @@ final class ClientQueue {
     clients.remove(port);
   }
 
-  /** Until the port listens, one client knocks: the last one, which is most likely still there. */
+  /**
+   * Returns the frames that the guest should get now. Until the port listens, that is only the SYN
+   * of the last client, which is most likely still there.
+   */
   List<byte[]> takeDueFrames(long now) {
     if (!listens) {
       Client last = clients.isEmpty() ? null : clients.lastEntry().getValue();
-      if (last == null || !last.isOverdue(now, REPETITION)) {
+      if (last == null || !last.isOverdue(now, RETRY_INTERVAL)) {
         return List.of();
       }
       last.sentAt = now;
@@ -166,7 +169,7 @@ final class ClientQueue {
     List<byte[]> frames = new ArrayList<>();
     for (Client client : clients.values()) {
       // Two answers to one SYN can reset its connection, if the server has too many half-open ones.
-      Duration interval = client.isInEntrance(now) ? REPETITION : MAX_STAY;
+      Duration interval = client.isInEntrance(now) ? RETRY_INTERVAL : MAX_STAY;
       if (client.stage == Stage.QUEUED && free-- > 0) {
         client.enter(Stage.KNOCKING, now, MAX_STAY);
         frames.add(client.frame.clone());

@@ -41,23 +41,23 @@ class BootHoldTest {
     for (int client = 1; client <= 12; client++) {
       assertThat(hold.delays(syn(client))).isFalse();
     }
-    assertThat(after(ClientQueue.REPETITION)).containsExactly(syn(12));
-    assertThat(after(ClientQueue.TURN)).isEmpty();
-    assertThat(after(ClientQueue.REPETITION)).containsExactly(syn(12));
+    assertThat(after(ClientQueue.RETRY_INTERVAL)).containsExactly(syn(12));
+    assertThat(after(ClientQueue.TURN_INTERVAL)).isEmpty();
+    assertThat(after(ClientQueue.RETRY_INTERVAL)).containsExactly(syn(12));
 
     serve(12);
     assertThat(hold.delays(syn(13))).as("a newcomer").isTrue();
     assertThat(hold.delays(syn(11))).as("a second attempt").isTrue();
     assertThat(hold.waitingClients()).isEqualTo(12);
-    assertThat(hold.pause()).isEqualTo(ClientQueue.TURN);
-    assertThat(after(ClientQueue.TURN)).containsExactly(syns(1, 8));
-    assertThat(after(ClientQueue.TURN)).isEmpty();
+    assertThat(hold.pause()).isEqualTo(ClientQueue.TURN_INTERVAL);
+    assertThat(after(ClientQueue.TURN_INTERVAL)).containsExactly(syns(1, 8));
+    assertThat(after(ClientQueue.TURN_INTERVAL)).isEmpty();
 
     IntStream.rangeClosed(1, 3).forEach(this::serve);
-    assertThat(after(ClientQueue.TURN)).containsExactly(syns(9, 11));
-    assertThat(after(ClientQueue.REPETITION)).containsExactly(syns(4, 11));
+    assertThat(after(ClientQueue.TURN_INTERVAL)).containsExactly(syns(9, 11));
+    assertThat(after(ClientQueue.RETRY_INTERVAL)).containsExactly(syns(4, 11));
     IntStream.rangeClosed(4, 11).forEach(this::serve);
-    assertThat(after(ClientQueue.TURN)).containsExactly(syn(13));
+    assertThat(after(ClientQueue.TURN_INTERVAL)).containsExactly(syn(13));
     assertThat(hold.delays(syn(14))).as("nobody waits").isFalse();
 
     now += BootHold.LIMIT.toNanos();
@@ -69,11 +69,11 @@ class BootHoldTest {
     hold.begin();
     IntStream.rangeClosed(1, 100).forEach(it -> hold.delays(syn(it)));
     serve(100);
-    assertThat(after(ClientQueue.TURN)).containsExactly(syns(1, 8));
+    assertThat(after(ClientQueue.TURN_INTERVAL)).containsExactly(syns(1, 8));
 
     assertThat(after(ClientQueue.MAX_STAY)).contains(syns(9, 16));
     assertThat(hold.delays(syn(101))).isTrue();
-    now += ClientQueue.ORDERLY.toNanos();
+    now += ClientQueue.ORDERLY_PERIOD.toNanos();
     assertThat(hold.delays(syn(102))).isFalse();
   }
 
@@ -82,13 +82,13 @@ class BootHoldTest {
     hold.begin();
     IntStream.rangeClosed(1, 10).forEach(it -> hold.delays(syn(it)));
     serve(10);
-    assertThat(after(ClientQueue.TURN)).hasSize(8);
+    assertThat(after(ClientQueue.TURN_INTERVAL)).hasSize(8);
     for (int client = 1; client <= 8; client++) {
       hold.drops(welcome(client));
       hold.delays(tcp(client, PORT, 8, 6, Segment.ACK));
     }
 
-    assertThat(after(ClientQueue.TURN)).containsExactly(syn(9));
+    assertThat(after(ClientQueue.TURN_INTERVAL)).containsExactly(syn(9));
   }
 
   @Test
@@ -98,11 +98,11 @@ class BootHoldTest {
     hold.delays(syn(1));
     assertThat(hold.drops(welcome(1))).isFalse();
     hold.delays(tcp(1, PORT, 8, 6, Segment.ACK));
-    assertThat(after(ClientQueue.REPETITION)).as("the guest need not answer that").isEmpty();
+    assertThat(after(ClientQueue.RETRY_INTERVAL)).as("the guest need not answer that").isEmpty();
 
     assertThat(hold.delays(request)).isFalse();
     assertThat(hold.drops(welcome(1))).isFalse();
-    assertThat(after(ClientQueue.REPETITION)).containsExactly(request);
+    assertThat(after(ClientQueue.RETRY_INTERVAL)).containsExactly(request);
 
     assertThat(hold.drops(tcp(PORT, 1, 6, 9, Segment.ACK))).isFalse();
     hold.delays(request);
@@ -114,12 +114,12 @@ class BootHoldTest {
     hold.begin();
     IntStream.rangeClosed(1, 3).forEach(it -> hold.delays(syn(it)));
     serve(3);
-    assertThat(after(ClientQueue.TURN)).containsExactly(syns(1, 2));
+    assertThat(after(ClientQueue.TURN_INTERVAL)).containsExactly(syns(1, 2));
 
     hold.begin();
-    assertThat(after(ClientQueue.REPETITION)).containsExactly(syn(2));
+    assertThat(after(ClientQueue.RETRY_INTERVAL)).containsExactly(syn(2));
     serve(2);
-    assertThat(after(ClientQueue.TURN)).containsExactly(syn(1));
+    assertThat(after(ClientQueue.TURN_INTERVAL)).containsExactly(syn(1));
   }
 
   private List<byte[]> after(Duration time) {

@@ -142,7 +142,7 @@ record LocalUp(UpArguments up, Optional<Path> logs, ServiceUpdate.Result update)
 
   private int inForeground(LocalMachine machine, FolderLock lock)
       throws IOException, InterruptedException {
-    LateProfiling.begin(); // the guest is built, which may have needed C2
+    LateProfiling.begin(); // not earlier, because building a large guest needs C2
     Path folder = logs.orElse(machine.logs());
     LocalHostOptions options = LocalHostOptions.of(machine, up.command().spec);
     LocalReplicas replicas = options.replicas(machine, folder, this::replicaOptions);

@@ -201,7 +201,7 @@ public final class MachineController {
     Observation judged = invited || local.hasGuest() ? seen : seen.afterAllTurns();
     NextStep step = context.decisions().nextStep(judged, local, invited, shuttingDown);
     hasAwaitedStart |= seen.holder().isEmpty();
-    // Its supervisor could not give the head start. It is ready, so it needs no turn after that.
+    // A process that precedes the boot gives the head start itself. It then joins first.
     if (step instanceof NextStep.Join
         && hasAwaitedStart
         && !invited
