@@ -6,7 +6,7 @@
 
   <groupId>vmft</groupId>
   <artifactId>vmft-parent</artifactId>
-  <version>1.3.0</version>
+  <version>2.0.0</version>
   <packaging>pom</packaging>
   <name>vmft</name>
   <description>A fault-tolerant virtual machine: two hypervisors run one guest in lockstep.</description>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>vmft</groupId>
     <artifactId>vmft-parent</artifactId>
-    <version>1.3.0</version>
+    <version>2.0.0</version>
   </parent>
   <artifactId>vmft-demo</artifactId>
   <name>vmft: demos</name>

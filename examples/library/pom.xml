@@ -19,7 +19,7 @@
     <dependency>
       <groupId>vmft</groupId>
       <artifactId>vmft-hypervisor</artifactId>
-      <version>1.3.0</version>
+      <version>2.0.0</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
